@@ -6,7 +6,7 @@
 #include "replica/arrival.h"
 #include "cli.h"
 #include "request/client.h"
-#include "core/site.h"
+#include "core/site/site.h"
 #include "common/guest_address.h"
 #include "common/rate_hours.h"
 #include "output/output.h"

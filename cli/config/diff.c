@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "request/client.h"
-#include "core/alert.h"
+#include "core/alert/alert.h"
 #include "core/options.h"
 #include "order.h"
 #include "output/output.h"

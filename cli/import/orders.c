@@ -8,7 +8,7 @@
 #include "config/order.h"
 #include "output/output.h"
 
-#define CHAIN_MAX   20 /* as in core/order.c */
+#define CHAIN_MAX   20 /* as in core/vm/order.c */
 #define SET_BY_HAND "to start one VM after another: clusterctl vm set VM start_after=OTHER"
 
 /* Whether some VM starts after a chain of more VMs than the cluster accepts, or after itself. */

@@ -45,7 +45,7 @@ static const char *const phrases[PHRASES][WORDINGS] = {
     [FENCED_NODE] = {" (of node '"},
     /* clusterd/shell/cluster/decider.c */
     [LAST_CONTACT] = {"; the last contact with the node was ", "; it was last heard "},
-    /* clusterd/core/describe.c */
+    /* clusterd/core/explain/describe.c */
     [FENCE_JOB] = {"fence node '"},
     [FENCE_RESULT] = {"fence '"},
     [START_OP] = {"start VM '"},
@@ -57,7 +57,7 @@ static const char *const phrases[PHRASES][WORDINGS] = {
     [END_CAUSE] = {"did not request it: ", "did not order it: "},
     /* clusterd/core/op/confirm.c */
     [DEVICES_CONFIRM] = {"fence devices"},
-    /* clusterd/core/mobility.c */
+    /* clusterd/core/vm/mobility.c */
     [NOT_RUNNING] = {"is not running on any node (", "exists nowhere ("},
     [ENDED_UNHEARD] = {"; the VM had stopped by the time its node was reachable again",
                        "; it had ended when its node was heard again"},

@@ -2,7 +2,7 @@
 
 #include "request/client.h"
 #include "common/subnet.h"
-#include "core/network.h"
+#include "core/network/network.h"
 #include "core/objects/field.h"
 #include "output/output.h"
 #include "request/query.h"

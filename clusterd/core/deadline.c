@@ -1,10 +1,10 @@
 /* deadline.c - the times that the state waits for, and what follows when they are over (N2, L2). */
-#include "core/alert.h"
+#include "core/alert/alert.h"
 #include "core/fence/disk_fence.h"
 #include "core/guest/guest.h"
-#include "core/hung_libvirt.h"
-#include "core/losses.h"
-#include "core/lost_path.h"
+#include "core/node/hung_libvirt.h"
+#include "core/node/losses.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 

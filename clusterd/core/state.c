@@ -1,9 +1,9 @@
 #include "core/guest/guest.h"
-#include "core/images.h"
-#include "core/processor.h"
+#include "core/vm/images.h"
+#include "core/vm/processor.h"
 #include "core/state.h"
 
-#include "core/storage_driver.h"
+#include "core/volume/storage_driver.h"
 
 #include <stdlib.h>
 #include <string.h>

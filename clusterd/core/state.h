@@ -16,7 +16,7 @@
 #include "core/event.h"
 #include "core/kinds.h"
 #include "core/options.h"
-#include "core/pace.h"
+#include "core/op/pace.h"
 #include "core/tally.h"
 
 #define NODES_MAX         64
@@ -773,7 +773,7 @@ struct usage {
     uint32_t cpus[NODES_MAX + 1];
 };
 
-/* What the coordinator has reported about the floating address (core/address.h). Level 7. */
+/* What the coordinator has reported about the floating address (core/network/address.h). Level 7. */
 struct address_report {
     uint64_t term;         /* of the report; 0: there is none */
     char error[TEXT_SIZE]; /* empty: the coordinator holds the address */

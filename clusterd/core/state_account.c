@@ -3,7 +3,7 @@
  * and whom core_decide has to look at. It follows what an entry has touched.
  */
 #include "core/op/storage_firmware.h"
-#include "core/processor.h"
+#include "core/vm/processor.h"
 #include "core/state_edit.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* state_edit.c - objects come into the state and leave it. */
-#include "core/default_volume.h"
+#include "core/volume/default_volume.h"
 #include "core/state_edit.h"
 
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "core/address.h"
+#include "core/network/address.h"
 #include "service/view_impl.h"
 
 int address_check_request(struct call *c)

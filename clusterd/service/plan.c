@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "common/rc.h"
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 #define ROUNDS_MAX 8 /* a drain begins its moves in one round and places them in the next */
 

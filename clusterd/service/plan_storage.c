@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "common/net_disk.h"
-#include "core/copy.h"
+#include "core/storage_move/copy.h"
 #include "core/op/storage_firmware.h"
 #include "core/state_edit.h"
-#include "core/storage_driver.h"
+#include "core/volume/storage_driver.h"
 #include "service/view_impl.h"
 
 static const char *how(const struct vm *vm)

@@ -10,9 +10,9 @@
 
 #include "common/json.h"
 #include "common/json_access.h"
-#include "core/copy.h"
-#include "core/default_volume.h"
-#include "core/storage_driver.h"
+#include "core/storage_move/copy.h"
+#include "core/volume/default_volume.h"
+#include "core/volume/storage_driver.h"
 
 #define SHARED_LEVEL 7 /* older agents cannot import a disk in place */
 

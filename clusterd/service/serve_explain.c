@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/explain.h"
+#include "core/explain/explain.h"
 #include "service/view_impl.h"
 
 /* The parts of the answer while it is collected. */

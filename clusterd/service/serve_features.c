@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/processor.h"
+#include "core/vm/processor.h"
 #include "domain/adapt.h"
 #include "domain/machine.h"
 #include "service/view_impl.h"

@@ -1,7 +1,7 @@
 /* serve_load.c - load, balancing, power saving, and what placement would do. */
 #include "service/handler.h"
 
-#include "core/outlook.h"
+#include "core/explain/outlook.h"
 #include "service/plan.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"

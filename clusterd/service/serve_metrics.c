@@ -13,7 +13,7 @@
 #include "service/view_load.h"
 
 #include "config.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

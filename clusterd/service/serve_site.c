@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/default_volume.h"
-#include "core/exclusive.h"
-#include "core/images.h"
-#include "core/site.h"
+#include "core/volume/default_volume.h"
+#include "core/exclusive/exclusive.h"
+#include "core/vm/images.h"
+#include "core/site/site.h"
 #include "service/view_impl.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 /* ---- sites ---- */
 

@@ -7,7 +7,7 @@
 
 #include "common/json.h"
 #include "common/rate.h"
-#include "core/copy.h"
+#include "core/storage_move/copy.h"
 #include "core/state_edit.h"
 #include "domain/domain.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/rolling/rolling.h"
 #include "service/plan.h"
 #include "service/view_impl.h"

@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "core/guest/guest.h"
-#include "core/images.h"
+#include "core/vm/images.h"
 #include "domain/admit.h"
 #include "domain/firmware.h"
 #include "domain/mac.h"

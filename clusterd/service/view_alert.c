@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "common/secret.h"
-#include "core/alert.h"
+#include "core/alert/alert.h"
 
 static unsigned count_waiting(const struct state *s, const struct alert *al)
 {

@@ -5,7 +5,7 @@
 #ifndef CLUSTERD_SERVICE_VIEW_IMPL_H
 #define CLUSTERD_SERVICE_VIEW_IMPL_H
 
-#include "core/explain.h"
+#include "core/explain/explain.h"
 #include "service/problem.h"
 #include "service/view.h"
 

@@ -2,7 +2,7 @@
 #ifndef CLUSTERD_SERVICE_VIEW_LOAD_H
 #define CLUSTERD_SERVICE_VIEW_LOAD_H
 
-#include "core/optimize.h"
+#include "core/load/optimize.h"
 #include "service/view.h"
 
 /* One figure in the unit of its JSON key. */

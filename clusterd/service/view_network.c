@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/network.h"
+#include "core/network/network.h"
 #include "service/view_impl.h"
 
 /* What a node has there: "up", "down", "missing", or "unknown" before it has said so. */

@@ -1,11 +1,11 @@
 /* view_object.c - nodes, VMs, volumes, fence devices and rules as documents. */
 #include "common/secret.h"
-#include "core/default_volume.h"
-#include "core/processor.h"
+#include "core/volume/default_volume.h"
+#include "core/vm/processor.h"
 #include "service/view_fence.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 #include <string.h>
 

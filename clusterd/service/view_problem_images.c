@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/images.h"
+#include "core/vm/images.h"
 
 bool view_start_is_refused(const struct vm *vm)
 {

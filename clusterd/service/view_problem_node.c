@@ -2,7 +2,7 @@
 #include "common/units.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
-#include "core/hung_libvirt.h"
+#include "core/node/hung_libvirt.h"
 #include "service/view_impl.h"
 
 #include <stdio.h>

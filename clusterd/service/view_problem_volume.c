@@ -2,9 +2,9 @@
 #include "service/view_impl.h"
 
 #include "common/units.h"
-#include "core/exclusive.h"
-#include "core/lost_path.h"
-#include "core/volume_identity.h"
+#include "core/exclusive/exclusive.h"
+#include "core/volume/lost_path.h"
+#include "core/volume/volume_identity.h"
 
 #include <stdio.h>
 

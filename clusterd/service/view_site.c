@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/site.h"
+#include "core/site/site.h"
 
 /* How many VMs are replicated there, and since when each of them has come up there. */
 static void put_sent(const struct view *v, const struct site *site, struct json_object *o)

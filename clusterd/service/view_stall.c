@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "common/units.h"
-#include "core/cancel.h"
+#include "core/op/cancel.h"
 #include "shell/base/progress.h"
 
 #define JOB_STALL_MS  60000  /* an agent is running */

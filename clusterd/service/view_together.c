@@ -2,7 +2,7 @@
  * is. */
 #include "service/view_impl.h"
 
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
 
 /* Those that wait, and for what; but for the pause after a failure, whose reason their operation has. */

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/optimize.h"
+#include "core/load/optimize.h"
 #include "tests/bench/model.h"
 #include "tests/bench/workload.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "core/load.h"
+#include "core/load/load.h"
 #include "core/state_edit.h"
 
 struct state *s;

@@ -11,7 +11,7 @@
 #include "service/request.h"
 #include "service/view.h"
 #include "common/rc.h"
-#include "core/processor.h"
+#include "core/vm/processor.h"
 #include "core/state_edit.h"
 #include "tests/cli/shell_double.h"
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/alert.h"
+#include "core/alert/alert.h"
 #include "core/core.h"
 
 #define RELEASED_LEVEL 6

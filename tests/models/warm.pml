@@ -11,7 +11,7 @@
  * coordinator may change at any time. At any step a host may die, a daemon (its agents call off what they do), or an agent
  * with all its processes. Where each step is in the product:
  *
- *   decisions()         core/mobility.c, core/op/quick.c, core/op/launch.c
+ *   decisions()         core/vm/mobility.c, core/op/quick.c, core/op/launch.c
  *   seen(), claim_ends() core/claim.c; MAY_HAVE: claim_may_be_received()
  *   result()            core/apply/result.c
  *   agent = WRITES      agents/move/warm.c: warm_save(); `file` is PART while libvirt writes it, WHOLE when QEMU has ended
@@ -234,7 +234,7 @@ inline work(n)
     ended[n] = true
 }
 
-/* On every node alike: core/mobility.c, core/op/quick.c, core/op/launch.c */
+/* On every node alike: core/vm/mobility.c, core/op/quick.c, core/op/launch.c */
 inline decisions(n)
 {
     if

@@ -1,5 +1,5 @@
 /* jobs.c - how the agents of jobs end, and times that are over. */
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "rig.h"
 
 #include <stdio.h>

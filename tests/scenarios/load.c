@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/optimize.h"
-#include "core/outlook.h"
+#include "core/load/optimize.h"
+#include "core/explain/outlook.h"
 
 /* Reads NAME=A/B/C from the words; what is missing is 0. */
 static void figures_of(const char *name, char **w, unsigned n, double out[3])

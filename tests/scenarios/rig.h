@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "core/core.h"
-#include "core/load.h"
+#include "core/load/load.h"
 
 #define WORDS_MAX 32
 

@@ -4,7 +4,7 @@
  */
 #include <stdio.h>
 
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "sim.h"
 
 bool alone_is(const struct agent *a)

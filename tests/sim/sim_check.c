@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 #include "journal/internal.h"
 #include "sim.h"
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 #include "journal/internal.h"
 #include "sim.h"
 

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
 
 #define SPELL_US (25 * SECOND) /* an uplink stays as it is for so long */

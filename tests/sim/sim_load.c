@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#include "core/optimize.h"
+#include "core/load/optimize.h"
 
 #define BUSY_US     (20 * SECOND) /* other programs overload every second host for so long, then the rest */
 #define SHUTDOWN_US (50 * SECOND) /* after which systemd kills the daemon */

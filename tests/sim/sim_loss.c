@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/lost_path.h"
+#include "core/volume/lost_path.h"
 #include "core/fence/verify.h"
 #include "sim.h"
 

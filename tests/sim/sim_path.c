@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/copy.h"
+#include "core/storage_move/copy.h"
 #include "sim_path.h"
 
 #define SETUP_STEP_US (60 * SECOND)

@@ -1,5 +1,5 @@
 /* The faults that sim_sweep.c injects at each step of a path. */
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "sim_path.h"
 
 #define LONG_US  (15 * SECOND) /* longer than fencing, and than the timeout of a migration */

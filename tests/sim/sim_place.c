@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/placement/placement.h"
 
 /* ---- the operator's rules ---- */

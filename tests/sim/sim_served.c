@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/net_disk.h"
-#include "core/copy.h"
+#include "core/storage_move/copy.h"
 #include "sim.h"
 
 #define EXISTING 6

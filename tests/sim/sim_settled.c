@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/exclusive.h"
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive.h"
+#include "core/exclusive/exclusive_move.h"
 #include "journal/internal.h"
 #include "sim_load.h"
 

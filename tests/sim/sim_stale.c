@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 #include "sim.h"
 
 static bool has_copy(const struct host *h, unsigned volume)

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "common/netlink.c" /* NOLINT(bugprone-suspicious-include): the test feeds its static parser */
-#include "core/address.h"
+#include "core/network/address.h"
 #include "tests/unit/shell_kit.h"
 
 static const char *parsed(const char *text)

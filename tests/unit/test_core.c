@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "common/rc.h"
-#include "core/alert.h"
-#include "core/copy.h"
+#include "core/alert/alert.h"
+#include "core/storage_move/copy.h"
 #include "core/core.h"
 #include "core/fence/fence.h"
 #include "core/state_edit.h"

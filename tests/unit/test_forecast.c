@@ -5,8 +5,8 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "core/forecast.h"
-#include "core/pace.h"
+#include "core/op/forecast.h"
+#include "core/op/pace.h"
 
 #define MIB 1024u
 #define LINE                                                                                                 \

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "core/images.h"
+#include "core/vm/images.h"
 #include "tests/unit/shell_kit.h"
 
 #define DISK    "disk,vda,12,100,/var/lib/clusterd/volumes/v/web.img;"

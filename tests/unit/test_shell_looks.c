@@ -8,7 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "core/processor.h"
+#include "core/vm/processor.h"
 #include "core/state_edit.h"
 #include "tests/unit/shell_kit.h"
 

@@ -1,12 +1,12 @@
 /* command.c - what an operator asked for: checked, refused with a reason, or begun. */
-#include "core/address.h"
-#include "core/alert.h"
-#include "core/default_volume.h"
+#include "core/network/address.h"
+#include "core/alert/alert.h"
+#include "core/volume/default_volume.h"
 #include "core/op/op.h"
-#include "core/network.h"
+#include "core/network/network.h"
 #include "core/rolling/rolling.h"
-#include "core/site.h"
-#include "core/volume_identity.h"
+#include "core/site/site.h"
+#include "core/volume/volume_identity.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* inventory.c - a node says what it runs (C3). */
 #include "core/fence/disk_fence.h"
-#include "core/lost_path.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
-#include "core/site.h"
+#include "core/site/site.h"
 
 #include <string.h>
 

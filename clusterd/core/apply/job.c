@@ -4,19 +4,19 @@
  * This is the wall behind which S1 and S7 hold: whatever a coordinator proposes, a launch with a foreign
  * claim or a second life of a saved state is rejected here, by every node alike.
  */
-#include "core/alert.h"
-#include "core/copy.h"
+#include "core/alert/alert.h"
+#include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
-#include "core/images.h"
-#include "core/network.h"
+#include "core/vm/images.h"
+#include "core/network/network.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
-#include "core/processor.h"
+#include "core/vm/processor.h"
 #include "core/rolling/rolling.h"
-#include "core/site.h"
-#include "core/volume_identity.h"
+#include "core/site/site.h"
+#include "core/volume/volume_identity.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /* node.c - nodes come and go (N1, N2). */
 #include "core/fence/disk_fence.h"
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/fence/verify.h"
-#include "core/losses.h"
-#include "core/lost_path.h"
+#include "core/node/losses.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 

@@ -1,7 +1,7 @@
 /* op.c - operations begin, end and are cancelled, as all kinds do; what one does besides: op/op.h. */
 #include "core/guest/guest.h"
 #include "core/op/op.h"
-#include "core/optimize.h"
+#include "core/load/optimize.h"
 #include "core/rolling/rolling.h"
 #include "core/transition.h"
 

@@ -1,11 +1,11 @@
 /* result.c - what came of a job, or that nothing was heard of it in time. */
-#include "core/alert.h"
-#include "core/copy.h"
+#include "core/alert/alert.h"
+#include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
-#include "core/images.h"
-#include "core/lost_path.h"
-#include "core/network.h"
+#include "core/vm/images.h"
+#include "core/volume/lost_path.h"
+#include "core/network/network.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 

@@ -1,9 +1,9 @@
 /* vm.c - VMs are added, removed and set. */
-#include "core/copy.h"
+#include "core/storage_move/copy.h"
 #include "core/guest/guest.h"
-#include "core/images.h"
+#include "core/vm/images.h"
 #include "core/op/op.h"
-#include "core/site.h"
+#include "core/site/site.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* volume.c - an operator's commands about shared volumes, and what nodes see of them. */
-#include "core/copy.h"
+#include "core/storage_move/copy.h"
 #include "core/fence/disk_fence.h"
-#include "core/exclusive.h"
-#include "core/lost_path.h"
+#include "core/exclusive/exclusive.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 /* volume_add.c - an operator adds a volume: what each type may have as its source. */
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/net_disk.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 static int check_path(struct apply *a, const char *source)
 {

@@ -1,6 +1,6 @@
 /* images.c - the images that removed VMs last ran on (images.h). */
 #include "core/codec/codec.h"
-#include "core/images.h"
+#include "core/vm/images.h"
 
 void c_removed(struct codec *c, struct state *s)
 {

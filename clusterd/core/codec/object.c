@@ -1,6 +1,6 @@
 /* object.c - the parts of the state that have no field table: its head, operations, jobs, notices. */
 #include "core/codec/codec.h"
-#include "core/processor.h"
+#include "core/vm/processor.h"
 #include "core/rolling/rolling.h"
 
 void c_op(struct codec *c, struct op *o)

@@ -7,7 +7,7 @@
  * are the same.
  */
 #include "core/codec/codec.h"
-#include "core/processor.h"
+#include "core/vm/processor.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,13 +1,13 @@
 /* decide.c - a round of the coordinator's decisions: who is looked at, and in which order. */
-#include "core/alert.h"
-#include "core/copy.h"
+#include "core/alert/alert.h"
+#include "core/storage_move/copy.h"
 #include "core/decide/decide.h"
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/fence/disk_fence.h"
-#include "core/lost_path.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
-#include "core/site.h"
+#include "core/site/site.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* fence.c - a lost node is switched off: by which devices, and who runs their agents (S3, N1, N3). */
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
-#include "core/losses.h"
+#include "core/node/losses.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,8 @@
 /* node.c - nodes that are gone (N1, N2), or do not come after a cold start. */
 #include "core/fence/disk_fence.h"
-#include "core/hung_libvirt.h"
-#include "core/losses.h"
-#include "core/lost_path.h"
+#include "core/node/hung_libvirt.h"
+#include "core/node/losses.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
 
 #include <stdio.h>

@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "core/fence/disk_fence.h"
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 /* L1: a node that cannot write its journal neither announces nor confirms a nonce. Others must not wait for
  * it. */

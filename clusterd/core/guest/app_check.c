@@ -5,10 +5,10 @@
  * conditions that need the state of the whole cluster.
  */
 #include "core/guest/guest.h"
-#include "core/images.h"
-#include "core/lost_path.h"
+#include "core/vm/images.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
-#include "core/optimize.h"
+#include "core/load/optimize.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* members.c - the members of a guest cluster run on different nodes, and never pause for a heartbeat (G1). */
 #include "common/units.h"
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
-#include "core/optimize.h"
+#include "core/load/optimize.h"
 #include "core/placement/impl.h"
 
 /* What a migration adds to the pause that QEMU chooses. docs/guest-clusters.md names these figures. */

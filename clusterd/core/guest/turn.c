@@ -5,7 +5,7 @@
  * overdue: migrations of the others then fail instead of waiting (L2), and resets go ahead.
  */
 #include "common/units.h"
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
 
 #define REST_HEARTBEATS 5

@@ -1,6 +1,6 @@
 /* uplink.c - VMs avoid a node whose bridge has lost its uplink, and leave it with network_loss=move. */
 #include "core/guest/guest.h"
-#include "core/optimize.h"
+#include "core/load/optimize.h"
 
 #include <string.h>
 

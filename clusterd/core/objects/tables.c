@@ -1,7 +1,7 @@
 /* tables.c - the fields of networks, volumes, fence devices, alerts, rules, sites and nodes (field.h). */
 #include "core/codec/codec.h"
 #include "core/guest/guest.h"
-#include "core/network.h"
+#include "core/network/network.h"
 
 /* ---- fields that are lists ---- */
 

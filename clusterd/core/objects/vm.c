@@ -1,6 +1,6 @@
 /* vm.c - the fields of a VM and of its replica (field.h). A VM's settings have their table in options.h. */
 #include "core/codec/codec.h"
-#include "core/images.h"
+#include "core/vm/images.h"
 
 /* ---- fields that are lists or nested structures ---- */
 

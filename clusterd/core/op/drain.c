@@ -1,5 +1,5 @@
 /* drain.c - all VMs leave a node, and it takes none (REQ-F5); drain_vm.c has what becomes of each. */
-#include "core/lost_path.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 

@@ -1,7 +1,7 @@
 /* drain_remedy.c - what would let a VM leave its node that cannot: said to people, it decides nothing. */
 #include "common/units.h"
 #include "core/guest/guest.h"
-#include "core/images.h"
+#include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 

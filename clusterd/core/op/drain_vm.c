@@ -1,10 +1,10 @@
 /* drain_vm.c - how one VM leaves a node that is being drained (REQ-F5). */
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
-#include "core/images.h"
-#include "core/lost_path.h"
+#include "core/vm/images.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
-#include "core/processor.h"
+#include "core/vm/processor.h"
 #include "core/rolling/rolling.h"
 
 #include <string.h>

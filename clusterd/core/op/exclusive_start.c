@@ -1,5 +1,5 @@
 /* exclusive_start.c - when and how the VMs of an exclusive volume begin to migrate (D5, D13). */
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
 
 /* The node that a VM of the group is already migrating to, also by a decision of this round; 0: none. */

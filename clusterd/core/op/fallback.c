@@ -1,5 +1,5 @@
 /* fallback.c - a failed live migration continues as a quick migration (REQ-Q3). */
-#include "core/lost_path.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
 
 #include <string.h>

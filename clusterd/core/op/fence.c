@@ -2,8 +2,8 @@
  * It counts as lost from then on, and decide/fence.c does the rest. */
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
-#include "core/hung_libvirt.h"
-#include "core/lost_path.h"
+#include "core/node/hung_libvirt.h"
+#include "core/volume/lost_path.h"
 #include "core/op/op.h"
 
 static int order(struct apply *a, struct node *n)

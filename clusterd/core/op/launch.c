@@ -1,7 +1,7 @@
 /* launch.c - bringing a VM up, cold or from its saved state, for every operation after which it runs. */
 #include "core/op/op.h"
-#include "core/site.h"
-#include "core/volume_identity.h"
+#include "core/site/site.h"
+#include "core/volume/volume_identity.h"
 
 #define NO_OTHER "no other node can run the VM"
 

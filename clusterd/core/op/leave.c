@@ -11,11 +11,11 @@
  * definite no: the VM is ours again. Until there is one neither side starts it, and the cluster goes on
  * asking by itself.
  */
-#include "core/copy.h"
+#include "core/storage_move/copy.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
-#include "core/storage_driver.h"
-#include "core/volume_identity.h"
+#include "core/volume/storage_driver.h"
+#include "core/volume/volume_identity.h"
 
 #include <stdlib.h>
 #include <string.h>

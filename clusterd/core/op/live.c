@@ -1,10 +1,10 @@
 /* live.c - a running VM moves with its memory while it runs (C5). */
 #include "common/units.h"
-#include "core/copy.h"
-#include "core/exclusive_move.h"
+#include "core/storage_move/copy.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
-#include "core/lost_path.h"
-#include "core/network.h"
+#include "core/volume/lost_path.h"
+#include "core/network/network.h"
 #include "core/op/op.h"
 
 #include <string.h>

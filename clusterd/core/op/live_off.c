@@ -3,7 +3,7 @@
  * network cards do not bear it: then no VM leaves it live, and none comes so. The same holds for one without
  * certificates where migration_transport=tls.
  */
-#include "core/default_volume.h"
+#include "core/volume/default_volume.h"
 #include "core/op/op.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* member.c - what adding and removing a node share: the journal changes its members itself (A9). */
-#include "core/certificate.h"
+#include "core/node/certificate.h"
 #include "core/fence/disk_fence.h"
-#include "core/network.h"
+#include "core/network/network.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 

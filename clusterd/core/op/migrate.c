@@ -1,8 +1,8 @@
 /* migrate.c - a VM moves to another node: how (live.c, quick.c, restart.c, move.c) and where to. */
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
-#include "core/optimize.h"
+#include "core/load/optimize.h"
 
 #include <string.h>
 

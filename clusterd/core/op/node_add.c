@@ -1,5 +1,5 @@
 /* node_add.c - a node is added to the members (A9). */
-#include "core/address.h"
+#include "core/network/address.h"
 #include "core/op/op.h"
 
 /*

@@ -1,5 +1,5 @@
 /* node_remove.c - a node is removed from the members (A9); nothing may be left there. */
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
 
 #include <string.h>

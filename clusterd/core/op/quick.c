@@ -1,5 +1,5 @@
 /* quick.c - a VM moves by way of the storage: saved here, restored there (C6). migrate.c begins it. */
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
 

@@ -3,9 +3,9 @@
  * migrate.c begins the operation.
  */
 #include "common/ipc.h"
-#include "core/images.h"
+#include "core/vm/images.h"
 #include "core/op/op.h"
-#include "core/site.h"
+#include "core/site/site.h"
 
 /* L1: the VM is shut down only if nothing is known that prevents its start. */
 static bool may_be_elsewhere(const struct vm *vm)

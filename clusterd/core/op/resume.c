@@ -1,8 +1,8 @@
 /* resume.c - a drained node takes VMs again, and those that left it go home: failback (REQ-F5). */
-#include "core/exclusive.h"
-#include "core/losses.h"
+#include "core/exclusive/exclusive.h"
+#include "core/node/losses.h"
 #include "core/op/op.h"
-#include "core/optimize.h"
+#include "core/load/optimize.h"
 #include "core/rolling/rolling.h"
 
 #include <string.h>

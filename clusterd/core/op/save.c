@@ -2,7 +2,7 @@
  * it. */
 #include "core/guest/guest.h"
 #include "core/op/op.h"
-#include "core/site.h"
+#include "core/site/site.h"
 
 static int check(struct apply *a, const struct vm *vm)
 {

@@ -7,7 +7,7 @@
  *               -> SLEEP_WAKING     the operation OP_WAKE powers the host on until the node joins
  *               -> SLEEP_AWAKE
  */
-#include "core/load.h"
+#include "core/load/load.h"
 #include "core/op/op.h"
 
 #include <string.h>

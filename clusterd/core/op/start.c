@@ -1,8 +1,8 @@
 /* start.c - a VM is to run, cold or from its saved state. */
 #include "core/guest/guest.h"
-#include "core/images.h"
+#include "core/vm/images.h"
 #include "core/op/op.h"
-#include "core/site.h"
+#include "core/site/site.h"
 
 #include <string.h>
 

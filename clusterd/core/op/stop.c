@@ -1,5 +1,5 @@
 /* stop.c - a VM is to end, or, with --save, to go on later from where it is (save.c). */
-#include "core/images.h"
+#include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 

@@ -3,11 +3,11 @@
  * the old files are deleted. Where it is to go to another node as well, it moves live after that, as ever.
  */
 #include "common/units.h"
-#include "core/copy.h"
+#include "core/storage_move/copy.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
-#include "core/storage_driver.h"
+#include "core/volume/storage_driver.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,12 +2,12 @@
 
 #include <string.h>
 
-#include "core/copy.h"
-#include "core/exclusive.h"
-#include "core/images.h"
-#include "core/lost_path.h"
-#include "core/site.h"
-#include "core/volume_identity.h"
+#include "core/storage_move/copy.h"
+#include "core/exclusive/exclusive.h"
+#include "core/vm/images.h"
+#include "core/volume/lost_path.h"
+#include "core/site/site.h"
+#include "core/volume/volume_identity.h"
 
 #define FIRMWARE "the UEFI variables and TPM state"
 

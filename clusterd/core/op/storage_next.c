@@ -1,10 +1,10 @@
 /* storage_next.c - the next step of a VM whose disks move, and what a move has left (D2, D3, D4). */
-#include "core/copy.h"
-#include "core/exclusive.h"
-#include "core/images.h"
+#include "core/storage_move/copy.h"
+#include "core/exclusive/exclusive.h"
+#include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
  *
  * VMs that share an exclusive volume move in the same way (EVF_VOLUME; exclusive_move.h).
  */
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 

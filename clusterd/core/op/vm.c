@@ -1,9 +1,9 @@
 /* vm.c - what an operator's commands about a VM check alike, and how they begin an operation of it. */
-#include "core/exclusive.h"
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
-#include "core/volume_identity.h"
-#include "core/processor.h"
+#include "core/volume/volume_identity.h"
+#include "core/vm/processor.h"
 
 struct vm *the_vm(struct apply *a)
 {

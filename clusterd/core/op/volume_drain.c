@@ -1,5 +1,5 @@
 /* volume_drain.c - all disks on a volume move to another one, VM by VM; it takes no new ones meanwhile. */
-#include "core/copy.h"
+#include "core/storage_move/copy.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 

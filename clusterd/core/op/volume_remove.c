@@ -1,6 +1,6 @@
 /* volume_remove.c - a shared volume is unmounted everywhere, and forgotten. */
 #include "core/op/op.h"
-#include "core/site.h"
+#include "core/site/site.h"
 
 #include <string.h>
 

@@ -1,13 +1,13 @@
 /* placement.c - one VM: what rules a node out, and which of the others is best (REQ-P1: with its reasons). */
 #include "core/fence/disk_fence.h"
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 #include "core/placement/rating.h"
-#include "core/processor.h"
+#include "core/vm/processor.h"
 #include "core/rolling/rolling.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 #include <string.h>
 

@@ -8,11 +8,11 @@
  * before a VM stays down, moves that have not begun give way.
  */
 #include "core/guest/guest.h"
-#include "core/load.h"
+#include "core/load/load.h"
 #include "core/op/op.h"
 #include "core/placement/impl.h"
 #include "core/placement/rating.h"
-#include "core/processor.h"
+#include "core/vm/processor.h"
 
 #include <stdlib.h>
 #include <string.h>

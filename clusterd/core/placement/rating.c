@@ -1,6 +1,6 @@
 #include "core/placement/rating.h"
 
-#include "core/load.h"
+#include "core/load/load.h"
 #include "core/placement/impl.h"
 
 #define LIGHT_PERCENT 50

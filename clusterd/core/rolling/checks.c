@@ -1,8 +1,8 @@
 /* checks.c - what must hold before and after a host is updated, and what its drain would do. */
-#include "core/exclusive.h"
+#include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 #include <stdlib.h>
 

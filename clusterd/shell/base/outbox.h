@@ -19,7 +19,8 @@ enum shell_message_type {
     SHELL_PULSE,   /* u8 format, u64 session, u64 time, u8 leads, u64 hash of the members, then for each node
                       that   is answered u32 id, u64 session, u64 time (pulse.h); as those */
     SHELL_PASS,    /* u8 format, u64 op, u64 dirty, u32 pass: of a live migration (progress.h); as those */
-    SHELL_LOAD, /* u8 format, struct node_sample (core/load.h): four u32, then for each VM u64 and six u32 */
+    SHELL_LOAD,    /* u8 format, struct node_sample (core/load/load.h): four u32, then for each VM u64 and six
+                      u32 */
 };
 #define SHELL_MESSAGE_FORMAT 1
 

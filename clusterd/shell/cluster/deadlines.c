@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "core/decide/decide.h"
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 
 #define RETRY_RARE_MS  120000
 #define RETRY_FRESH_MS (RETRY_RARE_MS + 60000) /* what fails later than that has worked meanwhile */

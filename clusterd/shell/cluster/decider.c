@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/optimize.h"
+#include "core/load/optimize.h"
 
 /* After decisions that were all rejected: something else has to happen first. Twice as long each time, 26 s
  * at most: each try is an entry. */

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "core/address.h"
+#include "core/network/address.h"
 
 #define RENEW_MS   (CLUSTER_ADDRESS_LIFETIME_S * 1000 / 3)
 #define PENDING_MS 250

@@ -1,4 +1,5 @@
-/* load.h - samples this host's load, multicasts it, and collects the samples of all nodes (core/load.h). */
+/* load.h - samples this host's load, multicasts it, and collects the samples of all nodes (core/load/load.h).
+ */
 #ifndef CLUSTERD_SHELL_LOAD_H
 #define CLUSTERD_SHELL_LOAD_H
 

@@ -2,7 +2,7 @@
 #ifndef CLUSTERD_SHELL_LOAD_COUNTERS_H
 #define CLUSTERD_SHELL_LOAD_COUNTERS_H
 
-#include "core/load.h"
+#include "core/load/load.h"
 
 struct vm_counters {
     char uuid[40];

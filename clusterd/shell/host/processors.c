@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/processor.h"
+#include "core/vm/processor.h"
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 

@@ -1,6 +1,6 @@
 /*
  * processors.h - what this host's QEMU can offer to guests, and which features the VMs here use: told to all
- * when it is new, so that nobody sends a VM to where it cannot run (core/processor.h).
+ * when it is new, so that nobody sends a VM to where it cannot run (core/vm/processor.h).
  */
 #ifndef CLUSTERD_SHELL_PROCESSORS_H
 #define CLUSTERD_SHELL_PROCESSORS_H

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/copy.h"
+#include "core/storage_move/copy.h"
 #include "core/op/op.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 #include "shell/run/agent_output.h"
 
 #define RENEW_MS      15000 /* the age of the newest copy that can pass for the volume after a total outage */

@@ -1,7 +1,7 @@
 /*
  * volume_check.h - this node's part in verifying that a volume is the same storage everywhere (D9): it
- * announces and writes nonces when it is the writer, and reads each new one. core/volume_identity.h has the
- * rules.
+ * announces and writes nonces when it is the writer, and reads each new one. core/volume/volume_identity.h
+ * has the rules.
  */
 #ifndef CLUSTERD_SHELL_VOLUME_CHECK_H
 #define CLUSTERD_SHELL_VOLUME_CHECK_H

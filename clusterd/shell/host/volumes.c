@@ -5,7 +5,7 @@
 
 #include "core/fence/disk_fence.h"
 #include "core/op/op.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 
 #define LOOK_MS      60000 /* on average */
 #define NOT_MOUNTED  7     /* OCF_NOT_RUNNING */

@@ -5,7 +5,7 @@
 
 #include "common/secret.h"
 #include "common/why.h"
-#include "core/alert.h"
+#include "core/alert/alert.h"
 
 /* ---- what it is told ---- */
 

@@ -1,6 +1,6 @@
 #include "shell/job/cancel.h"
 
-#include "core/cancel.h"
+#include "core/op/cancel.h"
 #include "shell/base/progress.h"
 
 bool cancel_interrupts(const struct jobs *js, const struct run *r)

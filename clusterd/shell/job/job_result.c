@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "core/rolling/rolling.h"
-#include "core/site.h"
+#include "core/site/site.h"
 #include "shell/run/agent_output.h"
 #include "shell/job/alerting.h"
 #include "shell/job/fencing.h"

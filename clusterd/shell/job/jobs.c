@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "core/exclusive_move.h"
+#include "core/exclusive/exclusive_move.h"
 #include "core/rolling/rolling.h"
-#include "core/volume_identity.h"
+#include "core/volume/volume_identity.h"
 #include "shell/job/alerting.h"
 #include "shell/job/cancel.h"
 #include "shell/job/fencing.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/images.h"
+#include "core/vm/images.h"
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 

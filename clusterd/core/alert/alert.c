@@ -1,0 +1,101 @@
+/* alert.c - what an alert is for, and what it has yet to tell. */
+#include "core/alert/alert.h"
+
+#include <string.h>
+
+static const struct {
+    uint32_t bit;
+    const char *word;
+} classes[] = {
+#define X(class, bit, word) {bit, word},
+    ALERT_CLASSES(X)
+#undef X
+};
+#define CLASSES (sizeof classes / sizeof classes[0])
+
+_Static_assert(EV_COUNT <= 128, "size"); /* struct alert has a bit for each */
+
+static bool wants_event(const struct alert *al, uint32_t kind)
+{
+    return kind < EV_COUNT && (al->events[kind / 64] & (UINT64_C(1) << kind % 64)) != 0;
+}
+
+const char *alert_kind_next(const struct alert *al, const char *after)
+{
+    bool behind = after[0] == '\0';
+
+    for (size_t i = 0; i < CLASSES; i++) {
+        if (behind && (al->classes & classes[i].bit) != 0) {
+            return classes[i].word;
+        }
+        behind = behind || strcmp(classes[i].word, after) == 0;
+    }
+    for (uint32_t kind = EV_NONE + 1; kind < EV_COUNT; kind++) {
+        const char *word = event_key((enum event_kind)kind);
+
+        if (behind && wants_event(al, kind)) {
+            return word;
+        }
+        behind = behind || strcmp(word, after) == 0;
+    }
+    return NULL;
+}
+
+const char *notice_class(const struct notice *n)
+{
+    for (size_t i = 1; i < CLASSES; i++) { /* all but "problem", which says how much it matters */
+        if ((n->classes & classes[i].bit) != 0) {
+            return classes[i].word;
+        }
+    }
+    return "other";
+}
+
+bool alert_is_for(const struct alert *al, const struct notice *n)
+{
+    return (n->classes & ALERT_TEST) != 0 ? strcmp(al->name, n->subject) == 0
+                                          : (al->classes & n->classes) != 0 || wants_event(al, n->event);
+}
+
+const struct notice *alert_next(const struct state *s, const struct alert *al)
+{
+    for (unsigned i = 0; i < s->notices; i++) {
+        if (s->notice[i]->index > al->told && alert_is_for(al, s->notice[i])) {
+            return s->notice[i];
+        }
+    }
+    return NULL;
+}
+
+const struct job *alert_job(const struct state *s, const struct alert *al)
+{
+    for (unsigned i = 0; i < s->jobs; i++) {
+        if (s->job[i].kind == JOB_ALERT && strcmp(s->job[i].subject, al->name) == 0) {
+            return &s->job[i];
+        }
+    }
+    return NULL;
+}
+
+uint32_t alert_kind(const char *word, uint32_t *class)
+{
+    uint32_t kind = EV_NONE + 1;
+
+    for (size_t i = 0; i < CLASSES; i++) {
+        if (strcmp(word, classes[i].word) == 0 && classes[i].bit != ALERT_TEST) {
+            *class = classes[i].bit;
+            return 0;
+        }
+    }
+    while (kind < EV_COUNT && strcmp(word, event_key((enum event_kind)kind)) != 0) {
+        kind++;
+    }
+    return kind < EV_COUNT ? kind : 0;
+}
+
+bool alert_may_run(const struct state *s, uint32_t node)
+{
+    const struct node *n = state_node(s, node);
+
+    return n != NULL && (n->state == NODE_ONLINE || n->state == NODE_JOINING) && !node_is_leaving(s, n);
+}

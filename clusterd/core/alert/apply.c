@@ -1,0 +1,309 @@
+/* apply.c - an operator's commands about alerts, and what came of their jobs. */
+#include "core/alert/alert.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- notices ---- */
+
+void notices_tidy(struct state *s)
+{
+    unsigned kept = 0;
+
+    for (unsigned i = 0; i < s->notices; i++) {
+        struct notice *n = s->notice[i];
+        bool needed = false;
+
+        for (unsigned k = 0; k < s->alerts && !needed; k++) {
+            needed = n->index > s->alert[k]->told && alert_is_for(s->alert[k], n);
+        }
+        if (needed) {
+            s->notice[kept++] = n;
+        } else {
+            free(n);
+        }
+    }
+    s->notices = kept;
+}
+
+static void drop_oldest(struct state *s)
+{
+    struct notice *n = s->notice[0];
+
+    for (unsigned i = 0; i < s->alerts; i++) {
+        s->alert[i]->missed += n->index > s->alert[i]->told && alert_is_for(s->alert[i], n);
+    }
+    list_drop((void **)s->notice, s->notices--, n);
+    free(n);
+}
+
+int notice_add(struct apply *a, const struct notice *n)
+{
+    struct state *s = a->s;
+    struct notice *kept;
+    bool wanted = false;
+
+    for (unsigned i = 0; i < s->alerts && !wanted; i++) {
+        wanted = alert_is_for(s->alert[i], n);
+    }
+    if (!wanted) {
+        return 0;
+    }
+    if (s->notices == NOTICES_MAX) {
+        drop_oldest(s);
+    }
+    kept = malloc(sizeof *kept);
+    if (kept != NULL) {
+        *kept = *n;
+    }
+    if (kept == NULL || state_add_notice(s, kept) != 0) {
+        free(kept);
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    return 0;
+}
+
+/* ---- commands ---- */
+
+static struct alert *the_alert(struct apply *a)
+{
+    struct alert *al = state_alert(a->s, a->e->subject);
+
+    if (al == NULL) {
+        (void)reject(a, RC_NOT_FOUND, "alert '%s' does not exist", a->e->subject);
+        advise(a, "list the alerts: clusterctl alert list");
+    }
+    return al;
+}
+
+/* One word of --kind. */
+static int take_kind(struct apply *a, struct alert *al, const char *word)
+{
+    uint32_t class = 0, kind = alert_kind(word, &class);
+
+    if (kind == 0 && class == 0) {
+        (void)reject(a, RC_USAGE, "'%.63s' is not a known event kind", word);
+        advise(a, "%s", ALERT_KINDS_HINT);
+        return RC_USAGE;
+    }
+    if (event_level((enum event_kind)kind) > a->s->level) {
+        a->out->rc = refuse_level(&a->out->err, word, event_level((enum event_kind)kind), a->s->level);
+        return a->out->rc;
+    }
+    al->classes |= class;
+    al->events[kind / 64] |= kind != 0 ? UINT64_C(1) << kind % 64 : 0;
+    return 0;
+}
+
+/* A name in the program's environment, and none of those that it is told by. */
+static bool is_variable(const char *key)
+{
+    static const char first[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_";
+
+    return key[0] != '\0' && strchr(first, key[0]) != NULL &&
+           key[strspn(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789")] == '\0' &&
+           strncmp(key, "CRM_alert_", 10) != 0 && strncmp(key, "CLUSTERD_", 9) != 0;
+}
+
+/* What a mail program takes for one address and nothing else: no option, no list, no second line. */
+static bool is_address(const char *text)
+{
+    for (const char *c = text; *c != '\0'; c++) {
+        if ((unsigned char)*c <= ' ' || *c == 127 || strchr("<>()[],;:\\\"|", *c) != NULL) {
+            return false;
+        }
+    }
+    return text[0] != '\0' && text[0] != '-' && text[0] != '@' && strlen(text) < PATH_SIZE;
+}
+
+static int take_target(struct apply *a, struct alert *al)
+{
+    const char *program = event_get(a->e, "program"), *mail = event_get(a->e, "mail");
+    const char *recipient = event_get(a->e, "recipient");
+
+    if ((program == NULL) == (mail == NULL) || (mail != NULL && recipient != NULL)) {
+        return reject(
+            a, RC_USAGE,
+            "alert '%s' needs exactly one of --program and --mail; --recipient works only with --program",
+            al->name);
+    }
+    if (program != NULL && (program[0] != '/' || strlen(program) >= PATH_SIZE)) {
+        return reject(a, RC_USAGE, "the program path '%.200s' is not absolute or is too long", program);
+    }
+    if (mail != NULL && !is_address(mail)) {
+        return reject(a, RC_USAGE, "'%.200s' is not a valid email address", mail);
+    }
+    if (recipient != NULL && strlen(recipient) >= PATH_SIZE) {
+        return reject(a, RC_USAGE, "the recipient of alert '%s' is too long", al->name);
+    }
+    fields_apply(&alert_type, alert_type.command, a->e, a->s->level, al);
+    text_copy(al->recipient, sizeof al->recipient, mail != NULL ? mail : recipient);
+    return 0;
+}
+
+static int take_pairs(struct apply *a, struct alert *al)
+{
+    const struct event *e = a->e;
+
+    al->param = calloc(e->kvs ? e->kvs : 1, sizeof *al->param);
+    if (al->param == NULL) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    for (unsigned i = 0; i < e->kvs; i++) {
+        const char *key = strncmp(e->kv[i].key, "param.", 6) == 0 ? e->kv[i].key + 6 : NULL;
+        struct kv *to = &al->param[al->params];
+
+        if (strcmp(e->kv[i].key, "kind") == 0 && take_kind(a, al, e->kv[i].value) != 0) {
+            return a->out->rc;
+        }
+        if (key == NULL) {
+            continue;
+        }
+        if (!is_variable(key)) {
+            return reject(a, RC_USAGE, "'%.63s' is invalid or reserved as an environment variable name", key);
+        }
+        *to = (struct kv){strdup(key), strdup(e->kv[i].value)};
+        al->params++;
+        if (to->key == NULL || to->value == NULL) {
+            return reject(a, RC_NO_MEMORY, "out of memory");
+        }
+    }
+    if (al->classes == 0 && al->events[0] == 0 && al->events[1] == 0) {
+        al->classes = ALERT_PROBLEM;
+    }
+    return 0;
+}
+
+int cmd_alert_add(struct apply *a)
+{
+    struct alert *al, *old = state_alert(a->s, a->e->subject);
+
+    if (a->e->subject[0] == '\0') {
+        return reject(a, RC_USAGE, "an alert needs a name");
+    }
+    if (old != NULL && (a->e->flags & EVF_FORCE) == 0) {
+        (void)reject(a, RC_REFUSED, "alert '%s' already exists", old->name);
+        advise(a, "to replace it, repeat the command with --replace");
+        return RC_REFUSED;
+    }
+    if (old == NULL && a->s->alerts == ALERTS_MAX) {
+        return reject(a, RC_REFUSED, "the limit of %d alerts is reached", ALERTS_MAX);
+    }
+    al = calloc(1, sizeof *al);
+    if (al == NULL) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    text_copy(al->name, sizeof al->name, a->e->subject);
+    al->told = old != NULL ? old->told : a->index;
+    al->missed = old != NULL ? old->missed : 0;
+    if (take_target(a, al) == 0 && take_pairs(a, al) == 0 && state_add_alert(a->s, al) != 0) {
+        (void)reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    if (a->out->rc != 0) {
+        alert_free(al);
+        return a->out->rc;
+    }
+    if (old != NULL) {
+        state_remove_alert(a->s, old);
+        notices_tidy(a->s);
+    }
+    return 0;
+}
+
+int cmd_alert_remove(struct apply *a)
+{
+    struct alert *al = the_alert(a);
+
+    if (al == NULL) {
+        return a->out->rc;
+    }
+    state_remove_alert(a->s, al);
+    notices_tidy(a->s);
+    return 0;
+}
+
+/* Behind what waits already, which is tried at once: whether it works now is the question. */
+int cmd_alert_test(struct apply *a)
+{
+    struct notice n = {.index = a->index,
+                       .time_ms = a->e->time_ms,
+                       .event = a->e->kind,
+                       .classes = ALERT_TEST,
+                       .good = true};
+    struct alert *al = the_alert(a);
+
+    if (al == NULL) {
+        return a->out->rc;
+    }
+    text_copy(n.subject, sizeof n.subject, al->name);
+    text_format(n.text, sizeof n.text, "test message for alert '%s'; no action is needed", al->name);
+    text_format(n.why, sizeof n.why, "requested by %s", a->e->by[0] ? a->e->by : "an operator");
+    al->wait = false;
+    memset(al->error, 0, sizeof al->error);
+    return notice_add(a, &n);
+}
+
+int apply_vm_down(struct apply *a)
+{
+    struct vm *vm = state_vm(a->s, a->e->subject);
+
+    if (vm == NULL || vm->claims != 0 || vm->wanted != WANT_RUNNING) {
+        return reject(a, RC_REFUSED, "VM '%s' is no longer down", a->e->subject);
+    }
+    vm->told_down = true;
+    return 0;
+}
+
+/* ---- jobs ---- */
+
+int apply_alert_job(struct apply *a)
+{
+    const struct alert *al = state_alert(a->s, a->e->subject);
+    const struct notice *n = al != NULL ? alert_next(a->s, al) : NULL;
+
+    if (n == NULL || n->index != a->e->index || al->wait || alert_job(a->s, al) != NULL) {
+        return reject(a, RC_REFUSED,
+                      "alert '%s' cannot send this notification now: the alert is busy, or the notification "
+                      "is not next in its queue",
+                      a->e->subject);
+    }
+    return state_add_job(a->s, a->index, JOB_ALERT) ? 0 : reject(a, RC_NO_MEMORY, "out of memory");
+}
+
+void alert_result(struct apply *a, const struct job *j, const char *error)
+{
+    struct alert *al = state_alert(a->s, j->subject);
+
+    if (al == NULL || j->loss <= al->told) {
+        return; /* it was replaced meanwhile */
+    }
+    if (error == NULL) {
+        al->told = j->loss;
+        al->missed = al->tries = 0;
+        memset(al->error, 0, sizeof al->error);
+    } else {
+        al->tries += al->tries < ALERT_TRIES;
+        al->wait = true;
+        text_format(al->error, sizeof al->error, "on node '%s': %s", a->s->node[j->node].name, error);
+        if (al->tries == ALERT_TRIES) {
+            al->told = j->loss;
+            al->missed++;
+        }
+    }
+    notices_tidy(a->s);
+}
+
+int deadline_alert(struct apply *a)
+{
+    for (unsigned i = 0; i < a->s->alerts; i++) {
+        struct alert *al = a->s->alert[i];
+
+        if (al->wait && al->tries == a->e->index && name_hash(al->name) == a->e->id) {
+            al->wait = false;
+            return 0;
+        }
+    }
+    return reject(
+        a, RC_REFUSED,
+        "the scheduled retry is not needed, because the alert is no longer waiting to resend a notification");
+}

@@ -1,0 +1,49 @@
+/* decide.c - who tells the next notice of each alert. */
+#include "core/alert/alert.h"
+
+#include "common/secret.h"
+
+/* The coordinator first: it is the one that is certainly there. After a failure the others in turn, for a way
+ * out, a mail server or the program itself may be missing on one node alone. */
+static uint32_t executor(const struct decide *d, uint32_t tries)
+{
+    uint32_t node[NODES_MAX], n = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if ((d->w->present & ~d->w->unstored & NODE_BIT(id)) != 0 && alert_may_run(d->s, id)) {
+            node[n++] = id;
+            if (id == d->w->self) {
+                node[n - 1] = node[0];
+                node[0] = id;
+            }
+        }
+    }
+    return n > 0 ? node[tries % n] : 0;
+}
+
+void decide_alerts(struct decide *d)
+{
+    for (unsigned i = 0; i < d->s->alerts; i++) {
+        const struct alert *al = d->s->alert[i];
+        const struct notice *n = al->wait ? NULL : alert_next(d->s, al);
+        uint32_t node = n != NULL && alert_job(d->s, al) == NULL ? executor(d, al->tries) : 0;
+        struct event *e = node != 0 ? decide_emit(d, EV_JOB, "%s", n->text) : NULL;
+
+        if (e != NULL) {
+            secret_mask_command(e->why, sizeof e->why);
+            e->num = JOB_ALERT;
+            e->node = node;
+            e->index = n->index;
+            text_copy(e->subject, sizeof e->subject, al->name);
+        }
+    }
+}
+
+void decide_down(struct decide *d, const struct vm *vm, const char *why)
+{
+    struct event *e = d->s->alerts > 0 && !vm->told_down ? decide_emit(d, EV_VM_DOWN, "%s", why) : NULL;
+
+    if (e != NULL) {
+        text_copy(e->subject, sizeof e->subject, vm->name);
+    }
+}

@@ -1,0 +1,188 @@
+/* apply.c - a file system is mounted on one node at a time: what guards that (D5, C1). */
+#include "core/storage_move/copy.h"
+#include "core/exclusive/exclusive_move.h"
+#include "core/op/op.h"
+
+#include <string.h>
+
+void exclusive_added(const struct state *s, struct volume *v)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        v->held |= s->node[id].id != 0 && s->node[id].state != NODE_OFFLINE ? NODE_BIT(id) : 0;
+    }
+}
+
+const struct vm *exclusive_user(const struct state *s, const struct volume *v, uint32_t node)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+        const struct job *j = vm->job != 0 ? state_job(s, vm->job) : NULL;
+        const struct claim *c = vm_claim(vm, node);
+
+        if (copy_uses(s, vm, v, node)) {
+            return vm;
+        }
+        if (vm_is_on(vm, v) &&
+            ((c != NULL && c->placeholders != PLACEHOLDERS_OPEN) || (vm->unseen & NODE_BIT(node)) != 0 ||
+             (j != NULL && j->node == node) || (vm->copy != NULL && vm->copy->agent_on == node))) {
+            return vm;
+        }
+    }
+    return NULL;
+}
+
+const struct volume *vm_exclusive(const struct state *s, const struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (v != NULL && volume_is_exclusive(v)) {
+            return v;
+        }
+    }
+    return NULL;
+}
+
+static int check_start(struct apply *a, const struct volume *v)
+{
+    node_set bit = NODE_BIT(a->e->node), others = v->held & ~bit;
+
+    if (others != 0) {
+        return reject(a, RC_REFUSED, "exclusive volume '%s' may still be mounted on node '%s' (D5)", v->name,
+                      a->s->node[__builtin_ctzll(others) + 1].name);
+    }
+    if ((v->unsure & bit) != 0) {
+        return reject(a, RC_REFUSED, "exclusive volume '%s' must first be unmounted on node '%s' (D5)",
+                      v->name, a->s->node[a->e->node].name);
+    }
+    return v->removing ? reject(a, RC_REFUSED, "volume '%s' is being removed", v->name) : 0;
+}
+
+int check_exclusive_job(struct apply *a, const struct volume *v)
+{
+    const struct vm *user = exclusive_user(a->s, v, a->e->node);
+
+    switch (a->e->num) {
+    case JOB_VOLUME_START:
+        return check_start(a, v);
+    case JOB_VOLUME_STOP: /* its agents may end whatever has a file open there */
+        return user != NULL
+                   ? reject(a, RC_REFUSED, "VM '%s' may still be using volume '%s' on node '%s' (D5)",
+                            user->name, v->name, a->s->node[a->e->node].name)
+                   : 0;
+    case JOB_VOLUME_LOOK:
+        return 0;
+    default:
+        return reject(a, RC_REFUSED,
+                      "locking of disk images between nodes is not tested on volume '%s', because only one "
+                      "node mounts it at a time (D5)",
+                      v->name);
+    }
+}
+
+bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uint32_t node)
+{
+    return s->level >= 7 && v != NULL && (v->unsure & NODE_BIT(node)) != 0;
+}
+
+void exclusive_begins(struct volume *v, enum job_kind kind, uint32_t node)
+{
+    node_set bit = NODE_BIT(node);
+
+    if (kind == JOB_VOLUME_START) {
+        v->held |= bit;
+    } else if (kind == JOB_VOLUME_STOP) {
+        v->online &= ~bit;
+        v->unsure |= bit;
+    }
+}
+
+static void is_mounted(struct apply *a, struct volume *v, uint32_t node)
+{
+    node_set bit = NODE_BIT(node), others = v->online & ~bit;
+
+    if (others != 0) {
+        alarm_raise(a,
+                    "exclusive volume '%s' is mounted on both node '%s' and node '%s'; its file system may "
+                    "be corrupted (D5)",
+                    v->name, a->s->node[__builtin_ctzll(others) + 1].name, a->s->node[node].name);
+    }
+    v->held |= bit;
+    v->online |= bit;
+    v->wait = v->failed = 0;
+    v->error[0] = '\0';
+}
+
+static void is_unmounted(struct volume *v, uint32_t node)
+{
+    node_set others = ~NODE_BIT(node);
+
+    v->held &= others;
+    v->unsure &= others;
+    v->online &= others;
+    v->wait &= others | v->failed; /* where it could not be mounted that is tried again after a pause */
+}
+
+/* A check without a result is repeated, unless the volume has to leave the node anyway. */
+static bool is_checked_again(const struct apply *a, const struct volume *v, const struct job *j)
+{
+    return a->s->level >= 7 && j->kind == JOB_VOLUME_LOOK && !v->removing &&
+           a->s->node[j->node].mode == MODE_ACTIVE &&
+           (a->e->kind == EV_DEADLINE || event_get(a->e, "unfinished") != NULL);
+}
+
+void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
+{
+    node_set bit = NODE_BIT(j->node);
+    const char *why = a->e->kind == EV_DEADLINE ? JOB_SILENT(a->s)
+                      : a->e->text              ? a->e->text
+                                                : "no reason given";
+    uint64_t code = a->e->kind == EV_DEADLINE ? 1 : a->e->num;
+    bool gone = j->kind == JOB_VOLUME_STOP
+                    ? code == 0
+                    : j->kind == JOB_VOLUME_LOOK && code == VOLUME_ABSENT && (v->unsure & bit) == 0;
+
+    if (gone) {
+        is_unmounted(v, j->node);
+    } else if (code == 0) {
+        is_mounted(a, v, j->node);
+    } else {
+        v->failed |= is_checked_again(a, v, j) ? 0 : bit; /* where it has failed, it is unmounted next */
+        v->wait |= bit;
+        text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
+                    a->s->node[j->node].name, why);
+        if (j->kind == JOB_VOLUME_STOP) {
+            volume_stays_mounted(a, v, j->node);
+        } else if (j->kind == JOB_VOLUME_START) {
+            exclusive_mount_failed(a, v, j->node);
+        }
+    }
+}
+
+int check_mounted(struct apply *a, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < vm->disks && !exclusive_comes_along(a, vm); i++) {
+        const struct volume *v = vm_volume(a->s, vm->disk[i]);
+
+        if (v != NULL && volume_is_exclusive(v) && (v->online & NODE_BIT(node)) == 0) {
+            return reject(a, RC_REFUSED, "volume '%s' of VM '%s' is not mounted on node '%s' (D5)", v->name,
+                          vm->name, a->s->node[node].name);
+        }
+    }
+    return 0;
+}
+
+void exclusive_node_up(struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        s->volume[i]->held |= volume_is_exclusive(s->volume[i]) ? NODE_BIT(node) : 0;
+    }
+}
+
+void exclusive_node_down(struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        s->volume[i]->held &= ~NODE_BIT(node);
+        s->volume[i]->unsure &= ~NODE_BIT(node);
+    }
+}

@@ -1,0 +1,336 @@
+/* decide.c - which node mounts a file system that only one may mount at a time (D5). */
+#include "core/fence/disk_fence.h"
+#include "core/exclusive/exclusive_move.h"
+#include "core/op/op.h"
+#include "core/placement/impl.h"
+#include "core/rolling/rolling.h"
+
+#include <string.h>
+
+/* ---- where its VMs can be together ---- */
+
+static bool is_to_run(const struct vm *vm, const struct volume *v)
+{
+    return vm_is_on(vm, v) && vm->wanted == WANT_RUNNING;
+}
+
+/* How many of its VMs can be there, and have room beside each other. */
+static unsigned fitting(const struct decide *d, const struct volume *v, uint32_t node, unsigned *all)
+{
+    uint64_t mib = place_free_mib(d, node);
+    uint32_t cpus = d->total.cpus[node] > d->used.cpus[node] ? d->total.cpus[node] - d->used.cpus[node] : 0;
+    unsigned n = 0;
+
+    *all = 0;
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+        bool has_place = (place_occupied(vm) & NODE_BIT(node)) != 0;
+
+        if (!is_to_run(vm, v)) {
+            continue;
+        }
+        (*all)++;
+        if ((place_possible(vm) & vm_hosts(vm) & NODE_BIT(node)) == 0 ||
+            (!has_place && (place_need_mib(d->s, vm) > mib || vm->cpus > cpus))) {
+            continue;
+        }
+        mib -= has_place ? 0 : place_need_mib(d->s, vm);
+        cpus -= has_place ? 0 : vm->cpus;
+        n++;
+    }
+    return n;
+}
+
+/* The node that can take most of them, then the one with most memory free; 0: none can mount it. */
+static uint32_t best_node(const struct decide *d, const struct volume *v, node_set nodes, unsigned *most,
+                          unsigned *all)
+{
+    uint32_t best = 0;
+
+    *most = *all = 0;
+    nodes &= (nodes & ~v->failed) != 0 ? ~v->failed : ~(node_set)0;
+    nodes &= (nodes & ~d->unsteady) != 0 ? ~d->unsteady : ~(node_set)0;
+    for (node_set left = nodes; left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+        unsigned n = fitting(d, v, id, all);
+
+        if (best == 0 || n > *most || (n == *most && place_free_mib(d, id) > place_free_mib(d, best))) {
+            best = id;
+            *most = n;
+        }
+    }
+    return best;
+}
+
+/* ---- its VMs leave a node that is being drained, and it goes with them ---- */
+
+/* It is off already, or can be saved or shut down. */
+static bool can_leave(const struct state *s, const struct vm *vm, const struct op *drain)
+{
+    const struct op *o = state_op(s, vm->op);
+
+    if (vm->claims == 0 || (o != NULL && o->parent == drain->id)) {
+        return true;
+    }
+    return vm->tries < DRAIN_TRIES &&
+           ((strcmp(drain->blocked, "shutdown") == 0 &&
+             (!rolling_owns(s, drain) || rolling_may_stop(s, vm))) ||
+            (vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && vm_moves_saved(s, vm)));
+}
+
+/* The node that it is to leave with all its VMs; 0: it stays. stays: one of them that does; may be NULL. */
+static uint32_t leaves_from(const struct decide *d, const struct volume *v, const struct vm **stays)
+{
+    uint32_t from = v->online != 0 ? (uint32_t)__builtin_ctzll(v->online) + 1 : 0;
+    const struct op *drain = from != 0 ? decide_node_op(d, from, OP_DRAIN) : NULL;
+
+    if (drain == NULL || drain->phase != DRAIN_HOST_STAYS) {
+        return 0;
+    }
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        if (vm_is_on(vm, v) && !can_leave(d->s, vm, drain)) {
+            if (stays != NULL) {
+                *stays = vm;
+            }
+            return 0;
+        }
+    }
+    return from;
+}
+
+/* The node that has a place for all of them. What was decided for the first counts for the others. */
+static uint32_t goes_to(const struct decide *d, const struct volume *v, uint32_t from)
+{
+    unsigned most, all;
+    uint32_t to;
+
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+        node_set place = vm_is_on(vm, v) ? place_occupied(vm) & d->open & ~NODE_BIT(from) : 0;
+
+        if (place != 0) {
+            return (uint32_t)__builtin_ctzll(place) + 1;
+        }
+    }
+    to = best_node(d, v, d->open & ~NODE_BIT(from), &most, &all);
+    return most == all ? to : 0;
+}
+
+/* A volume of its group has yet to reach the node that the group is moving to. *to: that node. */
+static const struct volume *in_transit(const struct decide *d, const struct volume *v, uint32_t *to)
+{
+    struct volume_group g;
+
+    *to = exclusive_destination(d, v);
+    volume_group_of(d->s, *to != 0 ? v : NULL, &g);
+    return volume_group_missing(&g, *to);
+}
+
+node_set exclusive_offers(const struct decide *d, const struct vm *vm, const struct volume *v)
+{
+    uint32_t from = vm->claims == 1 && v->online == NODE_BIT(vm->claim[0].node) ? leaves_from(d, v, NULL) : 0;
+    uint32_t to = from != 0 ? goes_to(d, v, from) : 0;
+    const struct op *o = vm_migration(d->s, vm);
+
+    if (from != 0 && (o == NULL || o->parent == d->s->node[from].op)) {
+        return to != 0 ? v->online | NODE_BIT(to) : v->online;
+    }
+    if (vm->claims == 0 && vm->wanted == WANT_RUNNING) { /* a start must not hold the volume back */
+        return in_transit(d, v, &to) != NULL ? 0 : v->online;
+    }
+    return v->online | exclusive_targets(d, vm, v);
+}
+
+void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node, bool *soon,
+                   char why[TEXT_SIZE])
+{
+    node_set held = v->held & ~v->online;
+    uint32_t to;
+    const struct volume *moving = in_transit(d, v, &to);
+    uint32_t holder = node_set_first(moving != NULL ? moving->held : v->held);
+    bool answers = holder == 0 || decide_unheard(d, holder) == NULL; /* L2 */
+    const struct vm *stays = NULL;
+
+    *soon |= moving != NULL && answers;
+    if (v->online != 0 && moving != NULL) {
+        text_format(why, TEXT_SIZE, "exclusive volume '%s' is moving to node '%s' (D5)", moving->name,
+                    decide_node_name(d, to));
+        return;
+    }
+    if (v->online != 0) {
+        *soon |= leaves_from(d, v, &stays) != 0;
+        text_format(why, TEXT_SIZE, "exclusive volume '%s' is mounted on node '%s'%s%s%s (D5)", v->name,
+                    decide_node_name(d, (uint32_t)__builtin_ctzll(v->online) + 1),
+                    stays != NULL ? ", and VM '" : "", stays != NULL ? stays->name : "",
+                    stays != NULL ? "' cannot leave that node" : "");
+        return;
+    }
+    *soon |= (v->failed & NODE_BIT(node)) == 0 && answers;
+    if (held != 0) {
+        text_format(why, TEXT_SIZE, "exclusive volume '%s' may still be mounted on node '%s'%s%.200s (D5)",
+                    v->name, decide_node_name(d, (uint32_t)__builtin_ctzll(held) + 1),
+                    v->error[0] ? ": " : "", v->error);
+    } else {
+        text_format(why, TEXT_SIZE, "volume '%s' is not mounted yet%s%.200s", v->name,
+                    v->error[0] ? ": " : "", v->error);
+    }
+}
+
+/* ---- the next step ---- */
+
+static void emit(struct decide *d, const struct volume *v, enum job_kind kind, uint32_t node, const char *why)
+{
+    struct event *e = decide_emit(d, EV_JOB, "%s", why);
+
+    if (e != NULL) {
+        e->num = kind;
+        e->node = node;
+        text_copy(e->subject, sizeof e->subject, v->name);
+    }
+}
+
+/* A node whose libvirt does not answer may join for long: it says what is mounted there all the same. */
+static bool can_tell(const struct decide *d, uint32_t node)
+{
+    const struct node *n = &d->s->node[node];
+
+    return (n->state == NODE_ONLINE || n->state == NODE_JOINING) &&
+           (d->w->present & ~d->w->unstored & NODE_BIT(node)) != 0;
+}
+
+/* What has begun to be stopped is stopped until that is confirmed; what has failed is stopped at once. */
+static void clear_up(struct decide *d, const struct volume *v, uint32_t node)
+{
+    node_set bit = NODE_BIT(node);
+    bool unsure = (v->unsure & bit) != 0, ready = decide_ready(d, node);
+    bool failed = (v->failed & bit) != 0 && ready; /* who cannot stop it can say that it is not mounted */
+    bool stop = (unsure || failed) && exclusive_user(d->s, v, node) == NULL;
+
+    if ((v->wait & bit) != 0 && (!stop || unsure)) {
+        return;
+    }
+    if (stop && !ready && !exclusive_may_retry_stop(d->s, v, node)) {
+        return;
+    }
+    if (stop) {
+        emit(d, v, JOB_VOLUME_STOP, node,
+             "the volume must be confirmed as unmounted on this node before another node can mount it (D5)");
+    } else {
+        emit(d, v, JOB_VOLUME_LOOK, node, "it is unknown whether the volume is mounted on the node (D5)");
+    }
+}
+
+/* The nodes where a volume of the group could not be mounted, and where one is or may be. */
+static void survey(const struct volume_group *g, node_set *failed, node_set *held)
+{
+    *failed = *held = 0;
+    for (unsigned i = 0; i < g->volumes; i++) {
+        *failed |= g->volume[i]->failed & ~g->volume[i]->online;
+        *held |= g->volume[i]->held;
+    }
+}
+
+/* Why the volume leaves the node for the sake of its VMs. The volumes of a group leave together. */
+static const char *why_leave(const struct decide *d, const struct volume *v, uint32_t node)
+{
+    uint32_t to = exclusive_destination(d, v);
+    struct volume_group g;
+    node_set failed, held;
+
+    volume_group_of(d->s, d->s->level >= EXCLUSIVE_MOVE_LEVEL ? v : NULL, &g);
+    for (unsigned i = 0; i < g.volumes; i++) {
+        if (exclusive_user(d->s, g.volume[i], node) != NULL) {
+            return NULL;
+        }
+    }
+    if (to != 0) {
+        return to != node && decide_ready(d, to)
+                   ? "the volume's VMs have left the node, so the volume follows them (D5)"
+                   : NULL;
+    }
+    survey(&g, &failed, &held);
+    return (failed & NODE_BIT(node)) != 0 && (d->open & ~failed) != 0
+               ? "a VM also needs another exclusive volume, which this node cannot mount"
+               : NULL;
+}
+
+/* It is mounted there, and is not to be. */
+static const char *why_unmount(const struct decide *d, const struct volume *v, uint32_t node)
+{
+    const struct op *drain = decide_node_op(d, node, OP_DRAIN);
+    bool goes_down = drain != NULL && drain->phase != DRAIN_HOST_STAYS;
+
+    if (exclusive_user(d->s, v, node) != NULL) {
+        return NULL;
+    }
+    if (v->removing) {
+        return "the volume is being removed";
+    }
+    if (exclusive_destination(d, v) == node) {
+        return NULL; /* D13: a VM on placeholders cannot leave before it has resumed */
+    }
+    return d->s->node[node].mode != MODE_ACTIVE && (drain == NULL || goes_down || d->open != 0)
+               ? "the node is being drained, and no VM on it uses the volume any longer"
+               : why_leave(d, v, node);
+}
+
+/* Of these nodes, those that keep the volume with the others of its group. */
+static node_set beside_group(const struct decide *d, const struct volume *v, node_set nodes)
+{
+    struct volume_group g;
+    node_set failed, held;
+
+    volume_group_of(d->s, v, &g);
+    survey(&g, &failed, &held);
+    nodes &= (nodes & ~failed) != 0 ? ~failed : nodes;
+    return (nodes & held) != 0 ? nodes & held : nodes;
+}
+
+static void mount(struct decide *d, const struct volume *v)
+{
+    node_set nodes = d->open & ~v->wait;
+    unsigned most, all;
+    char why[TEXT_SIZE];
+    uint32_t to = exclusive_destination(d, v);
+
+    if (to != 0) {
+        if (decide_ready(d, to) && (v->wait & NODE_BIT(to)) == 0 && !node_awaits_keys(d->s, to)) {
+            emit(d, v, JOB_VOLUME_START, to,
+                 "no other node has the volume mounted, and its VMs need it on this node (D5)");
+        }
+        return;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        nodes &= (nodes & NODE_BIT(id)) != 0 && node_awaits_keys(d->s, id) ? ~NODE_BIT(id) : ~(node_set)0;
+    }
+    to = best_node(d, v, beside_group(d, v, nodes), &most, &all);
+    if (to != 0) {
+        text_format(why, sizeof why,
+                    "the volume is not mounted on any node; node '%s' was chosen because it can run %u of "
+                    "the volume's %u VMs (D5)",
+                    decide_node_name(d, to), most, all);
+        emit(d, v, JOB_VOLUME_START, to, why);
+    }
+}
+
+void decide_exclusive(struct decide *d, const struct volume *v)
+{
+    for (node_set left = v->held & ~v->busy; left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+        if (!can_tell(d, id)) {
+            continue;
+        }
+        if ((v->online & NODE_BIT(id)) == 0) {
+            clear_up(d, v, id);
+        } else if (decide_ready(d, id) && why_unmount(d, v, id) != NULL) {
+            emit(d, v, JOB_VOLUME_STOP, id, why_unmount(d, v, id));
+        }
+    }
+    if (v->held == 0 && v->busy == 0 && !v->removing) {
+        mount(d, v);
+    }
+    decide_followers(d, v);
+}

@@ -1,0 +1,212 @@
+/* exclusive_group.c - which volumes and VMs move together, and whether they can do so live (D5, D13). */
+#include "core/exclusive/exclusive_move.h"
+
+#include "core/storage_move/copy.h"
+#include "core/guest/guest.h"
+#include "core/volume/lost_path.h"
+#include "core/op/op.h"
+#include "core/volume/storage_driver.h"
+
+#include <string.h>
+
+/* ---- groups ---- */
+
+static void add_volume(struct volume_group *g, const struct volume *v)
+{
+    for (unsigned i = 0; i < g->volumes; i++) {
+        if (g->volume[i] == v) {
+            return;
+        }
+    }
+    if (v != NULL && storage_can(v, STORAGE_HAND_OVER) && g->volumes < VOLUME_GROUP_MAX) {
+        g->volume[g->volumes++] = v;
+    }
+}
+
+void volume_group_of(const struct state *s, const struct volume *v, struct volume_group *g)
+{
+    g->volumes = 0;
+    add_volume(g, v);
+    for (unsigned at = 0; at < g->volumes; at++) {
+        for (unsigned i = 0; i < s->vms; i++) {
+            const struct vm *vm = s->vm[i];
+            unsigned disks = vm->disks > 1 && vm_is_on(vm, g->volume[at]) ? vm->disks : 0;
+
+            for (unsigned k = 0; k < disks; k++) {
+                add_volume(g, vm_volume(s, vm->disk[k]));
+            }
+        }
+    }
+}
+
+bool volume_group_has(const struct volume_group *g, const struct vm *vm)
+{
+    for (unsigned i = 0; i < g->volumes; i++) {
+        if (vm_is_on(vm, g->volume[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const struct volume *volume_group_missing(const struct volume_group *g, uint32_t node)
+{
+    for (unsigned i = 0; i < g->volumes; i++) {
+        if ((g->volume[i]->online & NODE_BIT(node)) == 0) {
+            return g->volume[i];
+        }
+    }
+    return NULL;
+}
+
+static unsigned add_vm(struct vm **list, unsigned n, struct vm *vm)
+{
+    for (unsigned i = 0; i < n; i++) {
+        if (list[i] == vm) {
+            return n;
+        }
+    }
+    if (n < RULE_VMS_MAX) {
+        list[n++] = vm;
+    }
+    return n;
+}
+
+unsigned exclusive_companions(const struct state *s, struct vm *vm, struct vm *out[RULE_VMS_MAX])
+{
+    struct volume_group g = {.volumes = 0};
+    struct vm *ruled[RULE_VMS_MAX];
+    unsigned n = add_vm(out, 0, vm);
+
+    for (unsigned at = 0; at < n; at++) {
+        for (unsigned i = 1, count = place_group(out[at], ruled); i < count; i++) {
+            n = add_vm(out, n, ruled[i]);
+        }
+        if (vm_exclusive(s, out[at]) == NULL || volume_group_has(&g, out[at])) {
+            continue;
+        }
+        volume_group_of(s, vm_exclusive(s, out[at]), &g);
+        for (unsigned i = 0; i < s->vms; i++) {
+            n = volume_group_has(&g, s->vm[i]) ? add_vm(out, n, s->vm[i]) : n;
+        }
+    }
+    return n;
+}
+
+/* ---- the state of a move ---- */
+
+const struct op *vm_migration(const struct state *s, const struct vm *vm)
+{
+    const struct op *o = vm->op != 0 ? state_op(s, vm->op) : NULL;
+
+    return o != NULL && op_row(o->kind)->moves ? o : NULL;
+}
+
+/* D4: its disks have left the group, but it still has firmware state open there. */
+static bool has_files_left_on(const struct state *s, const struct volume_group *g, const struct vm *vm,
+                              uint32_t node)
+{
+    for (unsigned i = 0; i < g->volumes && vm->copy != NULL && copy_has_later(vm->copy); i++) {
+        if (copy_uses(s, vm, g->volume[i], node)) {
+            return !volume_group_has(g, vm);
+        }
+    }
+    return false;
+}
+
+const struct vm *volume_group_stayer(const struct state *s, const struct volume_group *g, uint32_t node)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+        const struct op *o = vm_migration(s, vm);
+
+        if (vm_claim(vm, node) != NULL && volume_group_has(g, vm) &&
+            (o == NULL || o->from != node || op_is_spent(o))) {
+            return vm;
+        }
+        if (has_files_left_on(s, g, vm, node)) {
+            return vm;
+        }
+    }
+    return NULL;
+}
+
+bool vm_is_on_placeholders(const struct vm *vm)
+{
+    return vm->claims == 1 && vm->claim[0].placeholders != PLACEHOLDERS_NONE && !vm->claim[0].half;
+}
+
+bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32_t source)
+{
+    struct volume_group g;
+
+    volume_group_of(s, vm_exclusive(s, vm), &g);
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (vm_is_on_placeholders(s->vm[i]) && volume_group_has(&g, s->vm[i])) {
+            return false;
+        }
+    }
+    return volume_group_stayer(s, &g, source) != NULL;
+}
+
+/* ---- what rules out live migration ---- */
+
+/* QEMU writes UEFI variables as it arrives, and the TPM emulator locks its state before that. */
+static bool has_exclusive_firmware(const struct state *s, const struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (v != NULL && !storage_can(v, STORAGE_TWO_HOSTS) &&
+            (path_is_firmware_state(vm->disk[i]) || strstr(vm->disk[i], "/firmware/") != NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Completes the sentence "VM 'NAME' …"; NULL: it can migrate live. */
+static const char *obstacle(const struct state *s, const struct vm *vm, enum migration_mode mode)
+{
+    if (has_exclusive_firmware(s, vm)) {
+        return "stores UEFI variables or TPM state on the volume, which both nodes would have to open";
+    }
+    if (vm->claim[0].obs == OBS_PAUSED) {
+        return "is paused";
+    }
+    if (member_rule(vm) != NULL) {
+        return "is in a guest cluster, and would stay paused until the volume has followed";
+    }
+    if (vm_stuck_live(vm) != NULL) {
+        return vm->stuck_live ? "cannot be live-migrated until it is restarted"
+                              : "uses the host's page cache";
+    }
+    if (vm_lost_volume(s, vm, vm->claim[0].node) != NULL) {
+        return "has lost access to another volume";
+    }
+    if (vm->copy != NULL && copy_has_later(vm->copy)) {
+        return "has firmware state that is still to be moved to another volume";
+    }
+    return vm->set.migration == MIG_QUICK && mode != MIG_LIVE ? "has the setting migration=quick" : NULL;
+}
+
+bool exclusive_bars_live(const struct state *s, const struct vm *vm, enum migration_mode mode, char *why)
+{
+    struct volume_group g;
+
+    volume_group_of(s, vm_exclusive(s, vm), &g);
+    for (unsigned i = 0; i < s->vms && g.volumes > 0; i++) {
+        const struct vm *one = s->vm[i];
+        const char *reason = one->claims != 0 && !vm_is_on_placeholders(one) && volume_group_has(&g, one)
+                                 ? obstacle(s, one, mode)
+                                 : NULL;
+
+        if (reason != NULL && why != NULL) {
+            text_format(why, TEXT_SIZE, "VM '%s' %s", one->name, reason);
+        }
+        if (reason != NULL) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,333 @@
+/* decide/exclusive_move.c - where an exclusive volume moves, and the VMs that wait for it there (D5, D13). */
+#include "core/exclusive/exclusive_move.h"
+
+#include "core/op/op.h"
+#include "core/volume/volume_identity.h"
+
+#include <string.h>
+
+#define MOUNT_TRIES_MIN 3
+#define MOUNT_PAUSE_MS  10000 /* between two attempts, see deadline.c */
+
+bool exclusive_may_be_moving(const struct state *s)
+{
+    for (unsigned i = 0; i < s->vms && s->level >= EXCLUSIVE_MOVE_LEVEL; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if (vm_is_on_placeholders(vm) || (vm_migration(s, vm) != NULL && vm_exclusive(s, vm) != NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- VMs on placeholders ---- */
+
+/*
+ * Attempts on the target before the VMs that wait there lose their memory. They outlast a path failover. A
+ * claim counts the attempts of all volumes of the group, and these may fail at the same time.
+ */
+static unsigned mount_tries(const struct state *s, const struct volume_group *g)
+{
+    unsigned tries = 1 + 2 * s->opt.storage_loss_ms / MOUNT_PAUSE_MS;
+
+    return g->volumes * (tries > MOUNT_TRIES_MIN ? tries : MOUNT_TRIES_MIN);
+}
+
+/* The VM uses the group on another node than this one. */
+static bool is_left_behind(const struct volume_group *g, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < g->volumes; i++) {
+        if ((vm_claim_set(vm) & g->volume[i]->held & ~NODE_BIT(node)) != 0 && vm_is_on(vm, g->volume[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static unsigned failed_saves(const struct state *s, const struct vm *vm, uint64_t since)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < s->ops; i++) {
+        const struct op *o = &s->op[i];
+
+        n += o->id > since && o->kind == OP_QUICK && o->state > OPS_DONE && strcmp(o->subject, vm->name) == 0;
+    }
+    return n;
+}
+
+static bool can_follow(const struct state *s, const struct vm *vm, uint64_t since)
+{
+    return vm->op != 0 || vm->wanted != WANT_RUNNING ||
+           (vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && vm_moves_saved(s, vm) &&
+            failed_saves(s, vm, since) < DRAIN_TRIES && !half_stays(vm));
+}
+
+/* The group will not come to the node of this claim. */
+static bool waits_in_vain(const struct decide *d, const struct volume_group *g, const struct claim *c,
+                          char why[TEXT_SIZE])
+{
+    const char *node = decide_node_name(d, c->node);
+
+    if (c->placeholders != PLACEHOLDERS_OPEN) {
+        return false;
+    }
+    for (unsigned i = 0; i < g->volumes; i++) {
+        const struct volume *v = g->volume[i];
+
+        if ((c->mounts_failed >= mount_tries(d->s, g) && (v->online & NODE_BIT(c->node)) == 0) ||
+            (v->online & v->id.different & NODE_BIT(c->node)) != 0) {
+            text_format(why, TEXT_SIZE, "node '%s' cannot mount exclusive volume '%s'%s%.170s", node, v->name,
+                        v->error[0] ? ": " : "", v->error);
+            return true;
+        }
+    }
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        if (is_left_behind(g, vm, c->node) && !can_follow(d->s, vm, c->index)) {
+            text_format(why, TEXT_SIZE,
+                        "VM '%s' uses the same exclusive volume and cannot follow to node '%s'", vm->name,
+                        node);
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t exclusive_awaited_on(const struct decide *d, const struct volume_group *g)
+{
+    char why[TEXT_SIZE];
+
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+        const struct claim *c = &vm->claim[0];
+
+        if (vm_is_on_placeholders(vm) && volume_group_has(g, vm) &&
+            d->s->node[c->node].state != NODE_UNCLEAN && decide_unheard(d, c->node) == NULL &&
+            !waits_in_vain(d, g, c, why)) {
+            return c->node;
+        }
+    }
+    return 0;
+}
+
+/* Says what the VM waits for. *stalled: no operation may wait for that (L2). */
+static void say_wait(const struct decide *d, const struct volume *v, const struct claim *c, bool *stalled,
+                     char why[TEXT_SIZE])
+{
+    uint32_t node = c->node, holder = node_set_first(v->held & ~NODE_BIT(node));
+    const struct vm *user = holder != 0 ? exclusive_user(d->s, v, holder) : NULL;
+    const char *name = decide_node_name(d, holder);
+
+    *stalled = holder != 0 && decide_unheard(d, holder) != NULL;
+    if (holder != 0 && (*stalled || ((v->failed | v->wait) & NODE_BIT(holder)) != 0)) {
+        text_format(why, TEXT_SIZE,
+                    "the VM is paused until node '%s' releases volume '%s' (to force that: clusterctl node "
+                    "fence %s): %.150s",
+                    name, v->name, name, *stalled ? decide_unheard(d, holder) : v->error);
+    } else if (user != NULL) {
+        *stalled = vm_unheard(d, user) != 0;
+        text_format(why, TEXT_SIZE,
+                    "the VM is paused until VM '%s' no longer uses volume '%s' on node '%s' (D5)", user->name,
+                    v->name, name);
+    } else if (holder != 0) {
+        text_format(why, TEXT_SIZE, "the VM is paused until node '%s' has unmounted volume '%s' (D5)", name,
+                    v->name);
+    } else if ((v->online & NODE_BIT(node)) != 0) {
+        *stalled = !volume_is_missing_briefly(v, node, why);
+    } else if (c->mounts_failed > 0) {
+        struct volume_group g;
+
+        volume_group_of(d->s, v, &g);
+        text_format(why, TEXT_SIZE,
+                    "the VM is paused until node '%s' has mounted volume '%s'; %u of %u attempts "
+                    "(storage_loss_ms) have failed: %.240s",
+                    decide_node_name(d, node), v->name, c->mounts_failed, mount_tries(d->s, &g), v->error);
+    } else {
+        text_format(why, TEXT_SIZE, "the VM is paused until node '%s' has mounted volume '%s'%s%.200s",
+                    decide_node_name(d, node), v->name, v->error[0] ? ": " : "", v->error);
+    }
+}
+
+/* The whole group must have arrived: a VM that runs would keep a part of it from going back. */
+static const struct volume *missing_volume(const struct state *s, const struct volume_group *g,
+                                           const struct vm *vm, uint32_t node)
+{
+    if (vm->claim[0].placeholders == PLACEHOLDERS_OPEN && volume_group_missing(g, node) != NULL) {
+        return volume_group_missing(g, node);
+    }
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (v != NULL && (volume_usable(v) & NODE_BIT(node)) == 0) {
+            return v;
+        }
+    }
+    return NULL;
+}
+
+enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm, const struct op *o,
+                                          char why[TEXT_SIZE])
+{
+    const struct claim *c = &vm->claim[0];
+    const struct volume *missing;
+    struct volume_group g;
+    char reason[TEXT_SIZE];
+    bool stalled;
+
+    if (!vm_is_on_placeholders(vm) || (o != NULL ? o->kind == OP_STOP : vm->wanted != WANT_RUNNING)) {
+        return PLACEHOLDERS_PROCEED;
+    }
+    if (o != NULL && o->kind != OP_LIVE && o->kind != OP_START) {
+        decide_op_failed(d, o, "the VM has not resumed since its last migration (D13)");
+        return PLACEHOLDERS_HANDLED;
+    }
+    volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
+    if (waits_in_vain(d, &g, c, reason)) {
+        text_format(why, TEXT_SIZE, "the VM cannot resume and is restarted from its disks, because %.310s",
+                    reason);
+        if (o == NULL) {
+            return PLACEHOLDERS_ABANDON;
+        }
+        decide_op_end(d, o, OPS_FAILED, why);
+        return PLACEHOLDERS_HANDLED;
+    }
+    missing = missing_volume(d->s, &g, vm, c->node);
+    if (missing != NULL && !volume_is_exclusive(missing)) {
+        stalled = !volume_is_missing_briefly(missing, c->node, why);
+    } else if (missing != NULL) {
+        say_wait(d, missing, c, &stalled, why);
+    } else if (o != NULL) {
+        return PLACEHOLDERS_PROCEED;
+    } else {
+        if (!vm->wait && !decide_paused(d)) { /* before a drain, which could not save it */
+            (void)decide_emit_begin(d, vm, OP_START, 0, c->node, c->node,
+                                    "the VM's exclusive volume has arrived, so the VM can resume (D13)");
+        }
+        return PLACEHOLDERS_HANDLED;
+    }
+    if (o != NULL && stalled) {
+        decide_op_end(d, o, OPS_FAILED, why);
+    }
+    decide_note(d, "%s", why);
+    return PLACEHOLDERS_HANDLED;
+}
+
+/* ---- VMs that are left behind ---- */
+
+/* The node that the VM must follow its volume to; 0: none. */
+static uint32_t follows_to(const struct decide *d, const struct volume_group *g, uint32_t node,
+                           const struct vm *vm)
+{
+    const struct claim *c = &vm->claim[0];
+    bool is_clear = vm->claims == 1 && (c->obs == OBS_RUNNING || c->obs == OBS_PAUSED) && !c->half &&
+                    vm->saved.tag == 0 && (vm->copy == NULL || !vm->copy->unsettled);
+
+    return node != 0 && is_clear && vm->op == 0 && vm->job == 0 && vm->wanted == WANT_RUNNING &&
+                   is_left_behind(g, vm, node) && decide_ready(d, c->node)
+               ? node
+               : 0;
+}
+
+bool exclusive_must_follow(const struct decide *d, const struct vm *vm)
+{
+    struct volume_group g;
+
+    volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
+    return g.volumes > 0 && follows_to(d, &g, exclusive_awaited_on(d, &g), vm) != 0;
+}
+
+void decide_followers(struct decide *d, const struct volume *v)
+{
+    struct volume_group g;
+    uint32_t node;
+
+    volume_group_of(d->s, v, &g);
+    node = exclusive_awaited_on(d, &g);
+    for (unsigned i = 0; i < d->s->vms && node != 0; i++) {
+        const struct vm *vm = d->s->vm[i];
+        const struct volume *first = vm_exclusive(d->s, vm);
+
+        if ((first == NULL || first == v) && (!vm->wait || vm->tries <= 1) &&
+            follows_to(d, &g, node, vm) != 0) {
+            (void)decide_emit_begin(d, vm, OP_QUICK, 0, vm->claim[0].node, node,
+                                    "another VM is paused on the target node until this VM has left their "
+                                    "exclusive volume (D13)");
+        }
+    }
+}
+
+/* ---- where the volume goes ---- */
+
+/* The node takes VMs, or will in a moment. */
+static bool can_receive(const struct decide *d, uint32_t node)
+{
+    const struct node *n = state_node(d->s, node);
+
+    return n != NULL && n->mode == MODE_ACTIVE && n->state != NODE_OFFLINE && n->state != NODE_UNCLEAN &&
+           !n->stopped && decide_unheard(d, node) == NULL && !node_is_leaving(d->s, n);
+}
+
+/* Where the VM's migration needs the volume. A saved VM returns to its source if the target has failed. */
+static uint32_t needed_on(const struct decide *d, const struct vm *vm)
+{
+    const struct op *o = vm_migration(d->s, vm);
+
+    if (o == NULL || o->state != OPS_RUNNING) {
+        return 0;
+    }
+    if (o->to != o->from && can_receive(d, o->to) && (o->tried & NODE_BIT(o->to)) == 0) {
+        return o->to;
+    }
+    return o->kind == OP_QUICK && vm->claims == 0 && (o->phase & QUICK_NO_RETURN) == 0 &&
+                   can_receive(d, o->from) && (o->tried & NODE_BIT(o->from)) == 0
+               ? o->from
+               : 0;
+}
+
+uint32_t exclusive_destination(const struct decide *d, const struct volume *v)
+{
+    struct volume_group g;
+    node_set held = 0;
+    uint32_t node;
+
+    if (!exclusive_may_be_moving(d->s)) {
+        return 0;
+    }
+    volume_group_of(d->s, v, &g);
+    node = exclusive_awaited_on(d, &g);
+    if (node != 0) {
+        return node;
+    }
+    for (unsigned i = 0; i < d->s->vms && node == 0; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        node = vm->op != 0 && !vm_is_on_placeholders(vm) && volume_group_has(&g, vm) ? needed_on(d, vm) : 0;
+    }
+    for (unsigned i = 0; i < g.volumes && node != 0; i++) {
+        held |= g.volume[i]->held & ~NODE_BIT(node);
+    }
+    for (; held != 0; held &= held - 1) {
+        if (volume_group_stayer(d->s, &g, node_set_first(held)) != NULL) {
+            return 0;
+        }
+    }
+    return node;
+}
+
+node_set exclusive_targets(const struct decide *d, const struct vm *vm, const struct volume *v)
+{
+    const struct op *o = vm_migration(d->s, vm);
+    bool leaves = o != NULL ? vm->claims == 1 && vm->claim[0].node == o->from && (o->flags & EVF_LOSS) == 0
+                            : vm->op == 0 && (vm->claims == 1 || vm->wanted != WANT_RUNNING) &&
+                                  together_takes_volume(d->s, vm);
+    uint32_t node;
+
+    if (d->s->level < EXCLUSIVE_MOVE_LEVEL || !leaves || v->online == 0 || v->held != v->online) {
+        return 0;
+    }
+    node = exclusive_destination(d, v);
+    return node != 0 ? NODE_BIT(node) : ~(v->failed | v->id.different);
+}

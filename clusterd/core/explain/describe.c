@@ -1,0 +1,552 @@
+/* describe.c - each event in one line, for the log and the audit trail. */
+#include "core/fence/disk_fence.h"
+#include "core/core.h"
+#include "core/fence/fence.h"
+#include "core/guest/guest.h"
+#include "core/vm/images.h"
+#include "core/rolling/rolling.h"
+#include "core/state_edit.h"
+#include "core/volume/volume_identity.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/units.h"
+
+static void say_nodes(const struct state *s, const char *what, node_set set, char *out, size_t size)
+{
+    const char *between = what;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        size_t len = strlen(out);
+
+        if ((set & NODE_BIT(id)) != 0 && len + 1 < size) {
+            (void)snprintf(out + len, size - len, "%s%s", between,
+                           state_node(s, id) ? s->node[id].name : "?");
+            between = ", ";
+        }
+    }
+}
+
+void core_describe_rule(const struct state *s, const struct rule *r, char *out, size_t size)
+{
+    text_format(out, size, "%s", rule_kind_key(r->kind));
+    for (unsigned i = 0; i < r->vms; i++) {
+        size_t len = strlen(out);
+
+        if (len + 1 < size) {
+            (void)snprintf(out + len, size - len, " %s", r->vm[i]->name);
+        }
+    }
+    say_nodes(s, ", possible owners: ", r->possible, out, size);
+    say_nodes(s, ", preferred owners: ", r->preferred, out, size);
+    if (r->kind == RULE_GUESTS) {
+        text_format(out + strlen(out), size - strlen(out), ", heartbeat: %s",
+                    duration_text(r->heartbeat_ms).text);
+    }
+}
+
+static const char *node_name(const struct state *s, uint32_t id)
+{
+    const struct node *n = state_node(s, id);
+
+    return n != NULL ? n->name : "?";
+}
+
+/* What a job does, before the name of its subject. cli/recoveries/recoveries.c parses the rows of starts,
+ * restores and fences, so these keep the job's word. */
+static const char *job_phrase(enum job_kind kind)
+{
+    static const char *const phrases[JOB_KINDS] = {
+        [JOB_PROBE] = "check the status of",
+        [JOB_FENCE_STATUS] = "query fence device",
+        [JOB_VOLUME_START] = "activate volume",
+        [JOB_VOLUME_STOP] = "deactivate volume",
+        [JOB_LOCK_HOLD] = "lock a test file (to check that other nodes see the lock) on volume",
+        [JOB_LOCK_TRY] = "test image locking on volume",
+        [JOB_UPDATE] = "apply definition changes to",
+        [JOB_MIRROR] = "copy the disks of running VM",
+        [JOB_SETTLE] = "clean up the interrupted disk copy of",
+        [JOB_COPY] = "copy the disks of",
+        [JOB_DELETE] = "delete the unused disk files of",
+        [JOB_HAND_OVER] = "hand over",
+        [JOB_ASK] = "query the external host about",
+        [JOB_RELEASE] = "let the external host resume",
+        [JOB_TAKE_OVER] = "take over",
+        [JOB_ALERT] = "send alert",
+        [JOB_KEY] = "register the disk reservation key for fence device",
+        [JOB_VOLUME_LOOK] = "check the status of volume",
+        [JOB_MAKE_DISKS] = "prepare target disks for",
+        [JOB_POWER_OFF] = "shut down host",
+        [JOB_POWER_ON] = "power a host on with device",
+        [JOB_WAKE_ON_LAN] = "send a Wake-on-LAN packet to",
+        [JOB_HOST_PREPARE] = "prepare the update of host",
+        [JOB_HOST_RECORD] = "record the state of host",
+        [JOB_HOST_INSTALL] = "install the update of host",
+        [JOB_HOST_REBOOT] = "reboot host",
+        [JOB_HOST_VERIFY] = "verify host",
+        [JOB_CANARY] = "migrate a canary VM to test host",
+    };
+
+    return phrases[kind] != NULL ? phrases[kind] : job_row(kind)->word;
+}
+
+static void describe_job(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    enum job_kind kind = job_kind_of(e->num);
+
+    if (kind == JOB_ALERT) {
+        text_format(out, size, "send alert '%s' from node '%s'", e->subject, node_name(s, e->node));
+    } else if (kind == JOB_POWER_OFF) {
+        text_format(out, size, "power off node '%s' to save power", node_name(s, e->node));
+    } else if (kind == JOB_WAKE_ON_LAN) {
+        text_format(out, size, "wake node '%s' by Wake-on-LAN from node '%s'", node_name(s, e->to),
+                    node_name(s, e->node));
+    } else if (job_row(kind)->subject == OF_FENCE) {
+        text_format(out, size, "%s node '%s' by device '%s' from node '%s'",
+                    kind == JOB_FENCE      ? "fence"
+                    : kind == JOB_POWER_ON ? "power on"
+                    : kind == JOB_KEY      ? "register the disk reservation key of"
+                                           : "query the status of",
+                    node_name(s, e->to), e->subject, node_name(s, e->node));
+    } else if (kind == JOB_LOCK_TRY) {
+        text_format(out, size, "%s '%s' on node '%s' against node '%s'", job_phrase(kind), e->subject,
+                    node_name(s, e->node), node_name(s, e->to));
+    } else if (e->to != 0) {
+        text_format(out, size, "%s '%s' from node '%s' to node '%s'%s", job_phrase(kind), e->subject,
+                    node_name(s, e->node), node_name(s, e->to),
+                    (e->flags & EVF_PAUSED) != 0 ? ", leaving the VM paused on the target" : "");
+    } else {
+        text_format(out, size, "%s '%s' on node '%s'%s", job_phrase(kind), e->subject, node_name(s, e->node),
+                    (e->flags & EVF_FORCE) != 0 ? " (forced)" : "");
+    }
+}
+
+static void describe_command(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    const char *how = (e->flags & EVF_SAVE) != 0    ? " --save"
+                      : (e->flags & EVF_SLEEP) != 0 ? " to save power"
+                      : (e->flags & EVF_FORCE) == 0 ? ""
+                      : e->kind == EV_CMD_FENCE_ADD ? " --replace"
+                                                    : " --force";
+    size_t len;
+
+    text_format(out, size, "%s%s%s%s%s%s%s%s", event_key(e->kind), e->subject[0] ? " " : "", e->subject,
+                e->node && !e->subject[0] ? " " : "", e->node && !e->subject[0] ? node_name(s, e->node) : "",
+                e->to ? " to " : "", e->to ? node_name(s, e->to) : "", how);
+    if (e->kind == EV_CMD_OP_CANCEL || e->kind == EV_CMD_OP_PAUSE || e->kind == EV_CMD_OP_RESUME ||
+        e->kind == EV_CMD_RULE_REMOVE) {
+        text_format(out, size, "%s %llu", event_key(e->kind), (unsigned long long)e->id);
+    }
+    if (e->kind == EV_CMD_VM_EDIT) {
+        text_format(out, size, "%s %s: %s", event_key(e->kind), e->subject,
+                    event_get(e, "left") ? event_get(e, "left") : "new definition");
+        return;
+    }
+    for (unsigned i = 0; i < e->kvs && e->kind != EV_CMD_VM_ADD; i++) {
+        bool secret =
+            strncmp(e->kv[i].key, "param.", 6) == 0; /* a fence device's password stays out of the log */
+
+        len = strlen(out);
+        if (len + 1 < size && !secret) {
+            (void)snprintf(out + len, size - len, " %s=%s", e->kv[i].key, e->kv[i].value);
+        }
+    }
+    len = strlen(out);
+    if ((e->kind == EV_CMD_REPLICA_REPORT || e->kind == EV_CMD_SITE_REPORT) && e->text != NULL &&
+        len + 1 < size) {
+        (void)snprintf(out + len, size - len, ": %s", e->text);
+    }
+}
+
+/* D7: it was not about a node's power. */
+static bool is_of_disks(const struct state *s, const struct job *j)
+{
+    const struct fence_device *f = state_fence(s, j->subject);
+
+    return f != NULL && fence_cuts_disks(s, f);
+}
+
+/* Before it is applied, when its job is still known; else by its number. */
+static void describe_result(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    const struct job *j = state_job(s, e->id);
+    bool of_vm = j && job_row(j->kind)->subject == OF_VM;
+    bool power = j && j->kind == JOB_FENCE_STATUS && (e->num == 0 || e->num == 2); /* off is no failure */
+    bool absent = j && j->kind == JOB_VOLUME_LOOK && e->num == VOLUME_ABSENT;      /* nor is that */
+    const char *text = power || absent ? NULL : e->text;
+    char what[NAME_SIZE + 80], end[64] = "done";
+
+    if (j) {
+        text_format(what, sizeof what, "%s '%s'", job_phrase(j->kind), j->subject);
+        if (power) {
+            text_format(end, sizeof end,
+                        is_of_disks(s, j) ? "done: the node being checked can%s write to the shared disks"
+                                          : "done, the power is %s",
+                        is_of_disks(s, j) ? (e->num == 0 ? "" : "not")
+                        : e->num == 0     ? "on"
+                                          : "off");
+        } else if (absent) {
+            text_copy(end, sizeof end, "done, not mounted");
+        } else if (e->num != 0) {
+            text_format(end, sizeof end, "failed (exit code %lld)", (long long)e->num);
+        }
+    } else {
+        text_format(what, sizeof what, "job %llu", (unsigned long long)e->id);
+        text_format(end, sizeof end, "finished with exit code %llu", (unsigned long long)e->num);
+    }
+    text_format(out, size, "%s on node '%s' %s%s%s%s%s", what, node_name(s, e->node), end,
+                of_vm || !j ? ", VM " : "", of_vm || !j ? obs_key(e->obs) : "", text ? ": " : "",
+                text ? text : "");
+    if (event_get(e, "network") != NULL && event_get(e, "passed") != NULL) {
+        size_t len = strlen(out);
+
+        text_format(out + len, size - len, "; migration used network '%s': %s", event_get(e, "network"),
+                    event_get(e, "passed"));
+    }
+    if (event_get(e, "transport") != NULL) {
+        const char *way = event_get(e, "transport");
+        size_t len = strlen(out);
+
+        text_format(out + len, size - len, "; memory was transferred %s",
+                    strcmp(way, "tls") == 0   ? "encrypted with TLS"
+                    : strcmp(way, "ssh") == 0 ? "through an SSH tunnel"
+                                              : "unencrypted");
+    }
+}
+
+/* Its files have been copied then: nobody has changed it. */
+static bool is_off(const struct state *s, const char *name)
+{
+    const struct vm *vm = state_vm(s, name);
+
+    return vm != NULL && vm->claims == 0;
+}
+
+static void describe_forced(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    size_t at;
+
+    text_format(out, size,
+                "%s forced quorum; the cluster continues from entry %llu of its state log (election term "
+                "%llu); evicted nodes:",
+                e->by, (unsigned long long)e->index, (unsigned long long)e->num);
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        at = strlen(out);
+        if ((e->id & NODE_BIT(id)) != 0 && at + 1 < size) {
+            (void)snprintf(out + at, size - at, " %s%s", node_name(s, id),
+                           (event_get_u64(e, "alive", 0) & NODE_BIT(id)) != 0 ? " (may still be running)"
+                                                                              : "");
+        }
+    }
+}
+
+/* What a timer has measured. */
+static const char *deadline_phrase(uint64_t kind)
+{
+    static const char *const phrases[] = {
+        [DL_GRACE] = "time for clusterd on a node to restart",
+        [DL_FENCE] = "delay before fencing is retried",
+        [DL_VM] = "delay before an action on a VM is retried",
+        [DL_VOLUME] = "delay before a failed volume is retried",
+        [DL_JOB] = "time for a node to report the result of an action",
+        [DL_STARTUP] = "time for nodes to join after the cluster starts",
+        [DL_ARM] = "pause of high availability",
+        [DL_DRAIN] = "time to migrate VMs off a host that is shutting down",
+        [DL_COPY] = "delay before a step of a storage migration is retried",
+        [DL_ALERT] = "delay before an alert is retried",
+        [DL_ORDER] = "maximum wait for the VMs listed in a VM's start_after setting",
+        [DL_BOOT] = "delay before more VMs may start from a volume",
+        [DL_SELF_FENCE] = "time for the watchdog to reset a lost node",
+        [DL_ENDED] = "time for a lost node to stop its VMs",
+        [DL_KEY] = "delay before a node retries registering its disk reservation key",
+        [DL_LOSS] = "time for a node to regain access to a volume",
+        [DL_LIBVIRT] = "time for a hung libvirtd to recover",
+        [DL_TURN] = "wait for a guest cluster member after its migration or reset",
+        [DL_WAKE] = "delay before a node that is being woken is powered on again",
+        [DL_SCHEDULE] = "time until a scheduled operation is checked or started",
+        [DL_ROLLING] = "time that a step of the rolling update waits",
+    };
+
+    return kind < sizeof phrases / sizeof phrases[0] && phrases[kind] != NULL ? phrases[kind] : "no details";
+}
+
+/* What is done: operations, jobs, and times that are over. False: it is about something else. */
+static bool describe_work(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    if (e->kind == EV_JOB) {
+        describe_job(s, e, out, size);
+    } else if (e->kind == EV_JOB_RESULT) {
+        describe_result(s, e, out, size);
+    } else if (e->kind == EV_OP_BEGIN) {
+        if (e->num == OP_CONFIRM) {
+            text_format(out, size, "checking whether node '%s' is powered off", node_name(s, e->node));
+        } else {
+            bool vm = op_row(e->num)->subject != OF_NODE || e->subject[0] != '\0';
+
+            text_format(out, size, "%s %s '%s': operation started", op_row(e->num)->word, vm ? "VM" : "node",
+                        vm ? e->subject : node_name(s, e->node));
+        }
+    } else if (e->kind == EV_OP_END) {
+        text_format(out, size, "operation %llu %s%s%s", (unsigned long long)e->id,
+                    op_state_key(e->num < OPS_STATES ? (enum op_state)e->num : OPS_DONE), e->text ? ": " : "",
+                    e->text ? e->text : "");
+    } else if (e->kind == EV_DEADLINE) {
+        if (e->num == DL_OUTAGE || e->num == DL_STEADY) {
+            text_format(out, size,
+                        e->num == DL_OUTAGE ? "node '%s' did not rejoin within the grace period"
+                                            : "node '%s' is stable again and accepts VMs",
+                        node_name(s, e->id <= NODES_MAX ? (uint32_t)e->id : 0));
+        } else {
+            text_format(out, size, "%s timer expired (%s)", deadline_key((enum deadline_kind)e->num),
+                        deadline_phrase(e->num));
+        }
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* Its definition, or its files, are others. */
+static void describe_disks(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    const char *restart = event_get(e, "restart");
+
+    if (event_get(e, "memory_mib") != NULL && e->why[0] == '\0') {
+        text_format(
+            out, size, "VM '%s' on node '%s' was checked for differences from its stored definition%s%s",
+            e->subject, node_name(s, e->node), restart ? "; restart required: " : "", restart ? restart : "");
+    } else if (event_get(e, "memory_mib") != NULL && !is_off(s, e->subject)) {
+        text_format(out, size,
+                    "VM '%s' was modified while running on node '%s'; its definition was updated to match",
+                    e->subject, node_name(s, e->node));
+    } else {
+        text_format(out, size,
+                    "the disks of VM '%s' were moved on node '%s'; its definition was updated to match",
+                    e->subject, node_name(s, e->node));
+    }
+}
+
+static bool describe_vm(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    const char *colon = e->text ? ": " : "", *text = e->text ? e->text : "";
+
+    if (e->kind == EV_VM_DISKS) {
+        describe_disks(s, e, out, size);
+    } else if (e->kind == EV_VM_ENDED) {
+        text_format(out, size,
+                    WORDING(s, "VM '%s' stopped on node '%s' although the cluster did not request it%s%s",
+                            "VM '%s' has ended on node '%s', and the cluster did not order it%s%s"),
+                    e->subject, node_name(s, e->node), colon, text);
+    } else if (e->kind == EV_CONSUME) {
+        text_format(out, size, "the saved state of VM '%s' is marked as used and cannot be restored again",
+                    e->subject);
+    } else if (e->kind == EV_VOID) {
+        text_format(out, size, "the saved state of VM '%s' was discarded", e->subject);
+    } else if (e->kind == EV_ASSIGN) {
+        text_format(out, size, "VM '%s' was assigned to node '%s'", e->subject, node_name(s, e->to));
+    } else if (e->kind == EV_VM_DOWN) {
+        text_format(out, size, "VM '%s' is down and cannot be started at the moment", e->subject);
+    } else if (e->kind == EV_VM_GUEST) {
+        text_format(out, size, "the guest %s of VM '%s' %s%s%s", e->num == GUEST_HANGS ? "OS" : "agent",
+                    e->subject,
+                    e->num == GUEST_HANGS     ? "is hung"
+                    : e->num == GUEST_ANSWERS ? "answers"
+                                              : "no longer responds",
+                    colon, text);
+    } else if (e->kind == EV_VM_CHECK) {
+        text_format(out, size, "the application check '%.120s' of VM '%s' %s%s%s",
+                    event_get(e, "check") != NULL ? event_get(e, "check") : "", e->subject,
+                    e->num == CHECK_PASSED   ? "has passed"
+                    : e->num == CHECK_FAILED ? "has failed"
+                                             : "has no result",
+                    colon, text);
+    } else if (e->kind == EV_VM_HOST) {
+        text_format(out, size, "node '%s' %s host resources that VM '%s' needs%s%s", node_name(s, e->node),
+                    e->num == 0 ? "has all" : "is missing", e->subject, colon, text);
+    } else if (e->kind == EV_VM_IMAGES) {
+        images_describe(e, out, size);
+    } else if (e->kind == EV_VM_PROCESSOR) {
+        text_format(out, size, "node '%s' reported the CPU features that VM '%s' uses", node_name(s, e->node),
+                    e->subject);
+    } else if (e->kind == EV_VM_MACHINE) {
+        text_format(out, size, "node '%s' reported the machine type of VM '%s'%s%s", node_name(s, e->node),
+                    e->subject, colon, text);
+    } else if (e->kind == EV_BALANCE_RESULT) {
+        text_format(out, size, "result of migrating VM '%s' from node '%s' to node '%s' to balance the load",
+                    e->subject, node_name(s, e->node), node_name(s, e->to));
+    } else if (e->kind == EV_VM_STEP) {
+        text_format(out, size, "live migration of VM '%s' on node '%s': %s", e->subject,
+                    node_name(s, e->node), e->text ? e->text : "?");
+    } else if (e->kind == EV_VM_SNAPSHOTS) {
+        text_format(out, size, "VM '%s' on node '%s': %s", e->subject, node_name(s, e->node),
+                    e->text ? e->text : "?");
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static void describe_networks(const char *name, const struct event *e, char *out, size_t size)
+{
+    text_format(out, size, "node '%s' has", name);
+    for (unsigned i = 0; i < e->kvs; i++) {
+        const char *value = e->kv[i].value;
+        size_t len = strlen(out);
+
+        text_format(out + len, size - len, "%s %.*s%s on network '%s'%s", i > 0 ? "," : "",
+                    (int)strcspn(value, ","), value, value[0] == '\0' ? "no address" : "", e->kv[i].key,
+                    strchr(value, ',') != NULL ? " (link down)" : "");
+    }
+}
+
+static void describe_address(const char *name, const struct event *e, char *out, size_t size)
+{
+    const char *address = event_get(e, "address") != NULL ? event_get(e, "address") : "?";
+
+    if (e->text == NULL) {
+        text_format(out, size, "node '%s' holds the cluster address %s", name, address);
+    } else {
+        text_format(out, size, "cannot assign the cluster address %s to node '%s': %s", address, name,
+                    e->text);
+    }
+}
+
+static bool describe_node(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    const char *name = node_name(s, e->node);
+
+    if (e->kind == EV_NODE_UP) {
+        text_format(out, size, "node '%s' is up", event_get(e, "name") ? event_get(e, "name") : "?");
+    } else if (e->kind == EV_INVENTORY) {
+        text_format(out, size, "node '%s' reported which VMs it has: %u VM%s%s", name, e->kvs,
+                    e->kvs == 1 ? "" : "s", (e->flags & EVF_COMPLETE) != 0 ? " (complete list)" : "");
+    } else if (e->kind == EV_NODE_AWAITED) {
+        text_format(out, size, "node '%s' is lost; fencing is delayed to give the node time to rejoin", name);
+    } else if (e->kind == EV_NODE_UNSTEADY) {
+        text_format(out, size, "node '%s' is unstable: it was lost repeatedly", name);
+    } else if (e->kind == EV_NODE_STOPPED) {
+        text_format(out, size, "clusterd on node '%s' was stopped; its VMs keep running", name);
+    } else if (e->kind == EV_NODE_ARMED) {
+        if (e->num == 0) {
+            text_format(out, size, "the watchdog of node '%s' is no longer armed", name);
+        } else {
+            text_format(
+                out, size,
+                "the watchdog of node '%s' is armed: if the node becomes isolated, it is reset within %s",
+                name, duration_text((int64_t)e->num).text);
+        }
+    } else if (e->kind == EV_NODE_NETWORKS) {
+        describe_networks(name, e, out, size);
+    } else if (e->kind == EV_CLUSTER_ADDRESS) {
+        describe_address(name, e, out, size);
+    } else if (e->kind == EV_NODE_PROCESSOR) {
+        text_format(out, size, "node '%s' reported its CPU features", name);
+    } else if (e->kind == EV_NODE_OFFERS) {
+        text_format(out, size, "node '%s' reported its machine types and other host features", name);
+    } else if (e->kind == EV_NODE_CERTIFICATE) {
+        text_format(out, size, "certificates of node '%s': %s", name, e->text != NULL ? e->text : "valid");
+    } else if (e->kind == EV_NODE_LIBVIRT) {
+        text_format(out, size, "node '%s': %s", name, e->text != NULL ? e->text : "libvirt responds again");
+    } else if (e->kind == EV_NODE_UPLINKS) {
+        char lost[TEXT_SIZE];
+
+        uplinks_text(e->text != NULL ? e->text : "", lost);
+        text_format(out, size, "node '%s' has %s%s", name,
+                    e->text != NULL ? "no uplink for " : "an uplink for all networks again", lost);
+    } else if (e->kind == EV_FENCE_SEEN) {
+        text_format(out, size, "node '%s' queried fence device '%s' about node '%s': %s", name, e->subject,
+                    node_name(s, e->to),
+                    e->num == FENCE_SAYS_ON    ? "ON"
+                    : e->num == FENCE_SAYS_OFF ? "OFF"
+                    : e->text != NULL          ? e->text
+                                               : "no response");
+    } else if (e->kind == EV_FENCE_REFUTED) {
+        text_format(out, size, "node '%s' is running, although fence device '%s' reported it as powered off",
+                    name, e->subject);
+    } else if (e->kind == EV_NODE_LISTS) {
+        text_format(out, size, "corosync.conf on node '%s' now lists all cluster nodes", name);
+    } else if (e->kind == EV_NODE_FORGOTTEN) {
+        text_format(out, size, "removed node %u no longer needs to be listed in corosync.conf", e->node);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* A node has joined or left the cluster, or is about to. */
+static bool describe_member(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    static const char *const phrases[EV_COUNT] = {
+        [EV_NODE_LOST] = "is lost",
+        [EV_NODE_LEFT] = "left the cluster cleanly",
+        [EV_NODE_DRAINED] = "is drained",
+        [EV_NODE_DOWN] = "is confirmed as powered off",
+        [EV_NODE_ADDED] = "was added to the cluster",
+        [EV_NODE_REMOVED] = "was removed from the cluster",
+        [EV_NODE_ADDRESS] = "reported its corosync addresses",
+        [EV_NODE_GIVEN_UP] = "was evicted by forced quorum",
+    };
+
+    if (e->kind == EV_NODE_LOST && e->num == 0) {
+        text_format(out, size, "clusterd on node '%s' is not responding", node_name(s, e->node));
+    } else if (e->kind < EV_COUNT && phrases[e->kind] != NULL) {
+        text_format(out, size, "node '%s' %s", node_name(s, e->node), phrases[e->kind]);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static bool describe_cluster(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    if (e->kind == EV_OPEN) {
+        text_format(out, size, "term %llu started; the coordinator is node %u", (unsigned long long)e->num,
+                    e->origin);
+    } else if (e->kind == EV_LEVEL) {
+        text_format(out, size, "the cluster's feature level was raised to %llu", (unsigned long long)e->num);
+    } else if (e->kind == EV_QUORUM_FORCED) {
+        describe_forced(s, e, out, size);
+    } else if (e->kind == EV_ROLLING_STEP) {
+        text_format(out, size, "update of node '%s': %s", node_name(s, e->node),
+                    e->num != ROLLING_CHECK && e->num < ROLLING_STEPS ? rolling_table[e->num].activity
+                                                                      : "done");
+    } else if (e->kind == EV_WITNESS_REMOVED) {
+        text_format(out, size, "the witness was removed");
+    } else if (e->kind == EV_VOLUME_SEEN && e->num == 0 && event_get(e, "latency_ms") != NULL) {
+        text_format(out, size, "volume '%s' is working on node '%s'; a write took %s", e->subject,
+                    node_name(s, e->node),
+                    duration_text((int64_t)(event_get_u64(e, "latency_ms", 0) & INT32_MAX)).text);
+    } else if (e->kind == EV_VOLUME_SEEN) {
+        text_format(out, size, "volume '%s' %s on node '%s'%s%s", e->subject,
+                    e->num == 0 ? "is working" : "has failed", node_name(s, e->node), e->text ? ": " : "",
+                    e->text ? e->text : "");
+    } else if (e->kind == EV_VOLUME_NONCE) {
+        describe_nonce(e, node_name(s, e->node), out, size);
+    } else if (e->kind == EV_VOLUME_UNVERIFIED) {
+        text_format(out, size,
+                    "volume '%s' cannot be used on node '%s' until the node confirms again that it sees the "
+                    "shared storage",
+                    e->subject, node_name(s, e->node));
+    } else if (e->kind == EV_WITHDRAWN) {
+        text_format(out, size,
+                    "command %s%s%s from node '%s' was withdrawn and has no effect, because the cluster did "
+                    "not commit it in time",
+                    e->text ? e->text : "?", e->subject[0] ? " " : "", e->subject, node_name(s, e->node));
+    } else {
+        return false;
+    }
+    return true;
+}
+
+void core_describe(const struct state *s, const struct event *e, char *out, size_t size)
+{
+    if (event_who(e->kind) == 'C') {
+        describe_command(s, e, out, size);
+    } else if (!describe_work(s, e, out, size) && !describe_vm(s, e, out, size) &&
+               !describe_node(s, e, out, size) && !describe_member(s, e, out, size) &&
+               !describe_cluster(s, e, out, size)) {
+        text_format(out, size, "%s%s%s%s%s", event_key(e->kind), e->subject[0] ? " " : "", e->subject,
+                    e->node ? " node " : "", e->node ? node_name(s, e->node) : "");
+    }
+}

@@ -1,0 +1,402 @@
+/* explain_vm.c - why a VM is where it is, what blocks it, and which nodes could take it. */
+#include "core/explain/explain.h"
+#include "core/guest/guest.h"
+
+#include "core/vm/images.h"
+#include "core/op/op.h"
+#include "core/vm/processor.h"
+#include "core/site/site.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define JUST_MS 600000 /* what failed before that says little about a node now */
+
+static void explain_claims(const struct explanation *e, const struct decide *d, const struct vm *vm)
+{
+    char gives[TEXT_SIZE];
+
+    for (unsigned i = 0; i < vm->claims; i++) {
+        const struct node *n = state_node(d->s, vm->claim[i].node);
+
+        explain_line(e, "  recorded state on node '%s' (%s): %s", n ? n->name : "?",
+                     n ? node_state_key(d->s, n) : "?", obs_key(vm->claim[i].obs));
+    }
+    if (vm->claims == 0) {
+        explain_line(e, "  the VM is not active on any node");
+    }
+    if (vm_processor_differs(d->s, vm, gives)) {
+        explain_line(e, "  %s", gives);
+    }
+    if (vm->saved.tag != 0) {
+        explain_line(e, "  saved state (%s): %s", vm->saved.consumed ? "already used" : "usable",
+                     vm->saved.path);
+    }
+}
+
+static void explain_op(const struct explanation *e, const struct decide *d, const struct vm *vm)
+{
+    const struct op *o = vm->op ? state_op(d->s, vm->op) : NULL;
+
+    if (o != NULL) {
+        explain_line(e, "operation %llu: %s, %s%s%s%s%s", (unsigned long long)o->id, op_row(o->kind)->word,
+                     op_state_key(o->state), o->by[0] ? ", requested by " : "", o->by,
+                     o->why[0] ? "; reason: " : "", o->why);
+    }
+    if (o != NULL && o->network[0] != '\0') {
+        explain_line(e, "migration network: '%s'", o->network);
+    }
+}
+
+/* What its owner has to know, and no rule of placement says. */
+static void explain_notes(const struct explanation *e, const struct vm *vm)
+{
+    if (vm->next != NULL) {
+        explain_line(e, "pending changes, which take effect at the next cold start: %s", vm->next->left);
+    }
+    if (vm->restart[0] != '\0') {
+        explain_line(e, "restart needed: %s%s", vm->restart,
+                     vm->stuck_live ? "; live migration is not possible until the VM is restarted" : "");
+    }
+}
+
+/* A rule that is broken now stays so until the VM moves for another reason: nothing moves for it. */
+static void explain_rules(const struct explanation *e, const struct decide *d, const struct vm *vm)
+{
+    uint32_t where = vm_where(d->s, vm);
+    char why[TEXT_SIZE];
+
+    for (unsigned i = 0; i < vm->rules; i++) {
+        core_describe_rule(d->s, vm->rule[i], why, sizeof why);
+        explain_line(e, "rule %llu: %s", (unsigned long long)vm->rule[i]->id, why);
+    }
+    if (where != 0 && vm->claims == 1 && place_barred(d->s, &d->used, vm, where, why) == BAR_RULE) {
+        explain_line(e, "rule violated: %s; the VM is not moved automatically to fix this", why);
+    }
+}
+
+static void explain_guest(const struct explanation *e, const struct decide *d, const struct vm *vm)
+{
+    const char *lost = vm->claims == 1 ? vm_lost_network(d->s, vm, vm->claim[0].node) : NULL;
+    char name[TEXT_SIZE];
+
+    if (vm->claims == 1 && (d->open & NODE_BIT(vm->claim[0].node)) != 0 &&
+        (member_emptiest(vm, d->open) & NODE_BIT(vm->claim[0].node)) == 0) {
+        explain_line(e, "the VM shares its node with another member of its guest cluster");
+    }
+    if (vm->claims != 0 && member_obstacle(d->s, vm) != NULL) {
+        explain_line(e, "cannot be live-migrated: %s", member_obstacle(d->s, vm));
+    }
+    if (vm->set.check[0] != '\0') {
+        explain_line(e, "application check '%s': %s%s%s", vm->set.check,
+                     vm->check.state != CHECK_UNKNOWN ? app_check_key(vm) : "no result",
+                     vm->check.answer[0] != '\0' ? ": " : "", vm->check.answer);
+    }
+    if (vm->check.state == CHECK_FAILED && app_check_excuse(d->s, vm) != NULL) {
+        explain_line(e, "the failed check causes no action: %s", app_check_excuse(d->s, vm));
+    }
+    if (lost != NULL) {
+        uplinks_text(lost, name);
+        explain_line(e, "%s has no uplink on the VM's node; %s", name,
+                     !vm_follows_network(d->s, vm) ? "the VM stays there (network_loss=wait)"
+                                                   : "the VM is live-migrated if another node can take it");
+    }
+}
+
+/* What it takes from its host; the list of nodes says which have it. */
+static void explain_host(const struct explanation *e, const struct vm *vm)
+{
+    if (vm->tied[0] != '\0') {
+        explain_line(e, "the VM can run only on nodes that have this host resource: %s", vm->tied);
+    }
+    if (vm->fixed[0] != '\0') {
+        explain_line(e, "cannot be live-migrated or saved: %s", vm->fixed);
+    }
+}
+
+/* ---- a verdict for each node ---- */
+
+/* A move has failed on the node that the VM was to leave: that node refuses it only when it was to take it
+ * back, after it was saved. */
+static bool is_failed_leave(const struct vm *vm, const struct op *o, uint32_t node)
+{
+    return op_row(o->kind)->moves && o->from == node && vm->saved.tag < o->id;
+}
+
+/* Its last operation that was to bring it to this node and failed there, a moment ago or still at work; NULL:
+ * none, or it has been there since, or is on its way there. */
+static const struct op *failed_there(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = s->ops; i-- > 0;) {
+        const struct op *o = &s->op[i];
+        bool moves = op_row(o->kind)->moves;
+
+        if (op_row(o->kind)->subject != OF_VM || strcmp(o->subject, vm->name) != 0) {
+            continue;
+        }
+        if (o->state >= OPS_DONE && s->time_ms - o->ended_ms > JUST_MS) {
+            return NULL;
+        }
+        if ((moves || o->kind == OP_START) && (o->tried & NODE_BIT(node)) != 0 &&
+            !is_failed_leave(vm, o, node)) {
+            return o;
+        }
+        if ((o->state <= OPS_DONE && o->to == node) || (o->state == OPS_DONE && moves && o->from == node)) {
+            return NULL;
+        }
+    }
+    return NULL;
+}
+
+/* An operation keeps the reason of its last failure, which names the node; the history has all. What fails
+ * between two nodes may be the other one's fault. */
+static void say_failure(const struct state *s, const struct node *n, const struct op *o, char *out,
+                        size_t size)
+{
+    const struct node *from = state_node(s, o->from);
+    char where[NAME_SIZE + 16], between[2 * NAME_SIZE + 32];
+    const char *why;
+
+    (void)snprintf(where, sizeof where, "node '%s': ", n->name);
+    (void)snprintf(between, sizeof between, "from node '%s' to %s", from != NULL ? from->name : "", where);
+    why = strstr(o->error, between);
+    if (why != NULL && from != NULL) {
+        text_format(out, size, "migration from node '%s' to this node failed recently: %s", from->name,
+                    why + strlen(between));
+        return;
+    }
+    why = strstr(o->error, where);
+    if (why != NULL) {
+        text_format(out, size, "the VM recently failed to start on or migrate to this node: %s",
+                    why + strlen(where));
+    } else {
+        text_format(out, size,
+                    "the VM recently failed to start on or migrate to this node (clusterctl events --vm %s)",
+                    o->subject);
+    }
+}
+
+static void add_reason(struct verdict_reasons *r, const char *text)
+{
+    if (r->n < VERDICT_REASONS_MAX) {
+        text_copy(r->text[r->n++], sizeof r->text[0], text);
+    }
+}
+
+/* For a node that the VM is not on. */
+static enum node_verdict judge_other(const struct decide *d, const struct vm *vm, const struct node *n,
+                                     struct verdict_reasons *r)
+{
+    const struct place p = {.need_room = true};
+    const struct op *failed = failed_there(d->s, vm, n->id);
+    char why[sizeof r->text[0]];
+    bool soon = false;
+
+    if (!place_fits(d, vm, n->id, &p, &soon, why)) {
+        add_reason(r, why);
+        /* Placement stops at the first obstacle; a rule or a lack of capacity would be the next. */
+        if (n->state == NODE_ONLINE && place_barred(d->s, &d->used, vm, n->id, why) != BAR_NONE &&
+            strcmp(why, r->text[0]) != 0) {
+            add_reason(r, why);
+        }
+        return VERDICT_EXCLUDED;
+    }
+    if (failed != NULL) {
+        say_failure(d->s, n, failed, why, sizeof why);
+    }
+    add_reason(r, why);
+    if (n->unsteady) {
+        add_reason(r, "used only as a last resort, because the node was lost repeatedly");
+    }
+    return failed != NULL ? VERDICT_FAILED : VERDICT_POSSIBLE;
+}
+
+static enum node_verdict judge_node(const struct decide *d, const struct vm *vm, const struct node *n,
+                                    struct verdict_reasons *r)
+{
+    const struct claim *c = vm_claim(vm, n->id);
+
+    if (c == NULL || vm_where(d->s, vm) != n->id) {
+        return judge_other(d, vm, n, r);
+    }
+    if (c->obs == OBS_UNKNOWN || n->state != NODE_ONLINE || node_may_come(d->s, n)) {
+        add_reason(r, "the VM may be on this node, but the cluster cannot confirm that now");
+        return VERDICT_UNCONFIRMED;
+    }
+    add_reason(r, "the VM is on this node");
+    return VERDICT_CURRENT;
+}
+
+const char *node_verdict_key(enum node_verdict verdict)
+{
+    static const char *const keys[] = {[VERDICT_CURRENT] = "current",
+                                       [VERDICT_UNCONFIRMED] = "unconfirmed",
+                                       [VERDICT_POSSIBLE] = "possible",
+                                       [VERDICT_FAILED] = "failed",
+                                       [VERDICT_EXCLUDED] = "excluded"};
+
+    return keys[verdict];
+}
+
+static void explain_verdict(const struct explanation *e, const struct decide *d, const struct vm *vm,
+                            const struct node *n)
+{
+    struct verdict_reasons r = {.n = 0};
+    enum node_verdict verdict = judge_node(d, vm, n, &r);
+
+    explain_line(e, "  %s: %s%s%s%s", n->name, verdict == VERDICT_EXCLUDED ? "excluded: " : "", r.text[0],
+                 r.n > 1 ? "; " : "", r.text[1]);
+    if (e->listener != NULL) {
+        e->listener->verdict(e->ctx, n, verdict, &r);
+    }
+}
+
+/* ---- what blocks it ---- */
+
+/* H1 */
+static void explain_away(const struct explanation *e, const struct vm *vm)
+{
+    char reason[2 * TEXT_SIZE], hint[TEXT_SIZE];
+
+    if (vm->abroad != ABROAD_GOES && vm->abroad != ABROAD_GONE) {
+        return;
+    }
+    text_format(reason, sizeof reason, "the VM may be on external host '%s': %s", vm->abroad_uri,
+                vm->abroad_text);
+    text_format(hint, sizeof hint,
+                "if that host outside the cluster stays unreachable, log in to it and look for the VM. If it "
+                "is not running there: clusterctl vm reclaim %s. To leave it there: clusterctl vm remove %s",
+                vm->name, vm->name);
+    explain_blocker(e, "", reason, hint);
+}
+
+/* H1, H2 */
+static void explain_replica(const struct explanation *e, const struct vm *vm)
+{
+    const struct vm_replica *r = vm->replica;
+    char reason[TEXT_SIZE], hint[TEXT_SIZE];
+
+    if (r != NULL && r->taken_over) {
+        text_format(reason, sizeof reason, "the VM has failed over to site '%s' (H2)", r->site);
+        text_format(
+            hint, sizeof hint,
+            "if you are sure that the VM is not running at the replica site: clusterctl %s --force %s",
+            vm->claims == 0 ? "vm start" : "replica remove", vm->name);
+        explain_blocker(e, "", reason, hint);
+    } else if (r != NULL && vm_goes_to_site(vm)) {
+        text_format(reason, sizeof reason,
+                    "the VM is failing over to site '%s' and cannot start here unless that site cancels the "
+                    "failover (H1)",
+                    r->site);
+        text_format(hint, sizeof hint,
+                    "if the replica site stays unreachable, and you are sure that it will never start the "
+                    "VM: clusterctl vm start --force %s",
+                    vm->name);
+        explain_blocker(e, "", reason, hint);
+    } else if (r != NULL) {
+        explain_line(e, "replicated to site '%s': %s%s%s", r->site,
+                     r->paused ? "paused" : replica_health_key(r->health), r->text[0] != '\0' ? ": " : "",
+                     r->text);
+    }
+}
+
+/* The hint for a VM that may be on a node that cannot act. Otherwise `hint` stays as it is. */
+static void hint_of_node(const struct decide *d, const struct vm *vm, char hint[TEXT_SIZE])
+{
+    for (unsigned i = 0; i < vm->claims && hint[0] == '\0'; i++) {
+        const struct node *n = state_node(d->s, vm->claim[i].node);
+
+        if (n != NULL && !decide_ready(d, n->id) && !explain_confirm_hint(d, n, hint)) {
+            text_format(hint, TEXT_SIZE, "to see why the VM's node is not ready: clusterctl explain node %s",
+                        n->name);
+        }
+    }
+}
+
+/* The VM is down, and its priority or its failures keep the cluster from restarting it. */
+static bool needs_manual_start(const struct vm *vm)
+{
+    return vm->claims == 0 && vm->op == 0 && vm->wanted == WANT_RUNNING && vm->abroad == ABROAD_NO &&
+           !vm_may_be_at_site(vm) && !vm_comes_back(vm);
+}
+
+/* A job is running on a healthy node: the VM waits for it, but is not blocked. */
+static bool is_progressing(const struct decide *d, const struct vm *vm)
+{
+    const struct job *j = vm->job != 0 ? state_job(d->s, vm->job) : NULL;
+
+    return j != NULL && decide_ready(d, j->node) && decide_unheard(d, j->node) == NULL;
+}
+
+static void explain_waits(const struct explanation *e, struct decide *d, const struct vm *vm)
+{
+    char reason[TEXT_SIZE], hint[TEXT_SIZE];
+
+    drain_remedy(d, vm, hint); /* before decide_vm(), which takes capacity */
+    decide_vm(d, vm);
+    if (d->note[0] != '\0' && is_progressing(d, vm)) {
+        explain_line(e, EXPLAIN_WAITS "%s", d->note);
+    } else if (d->note[0] != '\0') {
+        hint_of_node(d, vm, hint);
+        if (hint[0] == '\0' && needs_manual_start(vm)) {
+            text_format(hint, sizeof hint, "to start the VM manually: clusterctl vm start %s", vm->name);
+        }
+        explain_blocker(e, EXPLAIN_WAITS, d->note, hint);
+    } else if (hint[0] != '\0') {
+        if (!last_copy_say(d->s, vm, reason, hint)) {
+            text_format(reason, sizeof reason, "the VM cannot leave node '%s', which is being drained",
+                        decide_node_name(d, vm_where(d->s, vm)));
+        }
+        explain_blocker(e, "", reason, hint);
+    }
+}
+
+void explain_vm(const struct state *s, const struct world *w, const struct vm *vm,
+                const struct explanation *e)
+{
+    struct decide d;
+
+    decide_init(&d, s, w, NULL);
+    d.all = true;
+    explain_line(e, "VM '%s': state %s, desired state %s, owner %s, priority %s", vm->name,
+                 vm_state_key(s, vm), vm_wanted_key(vm->wanted), decide_node_name(&d, vm->owner),
+                 priority_key((enum priority)vm->set.priority));
+    explain_claims(e, &d, vm);
+    explain_op(e, &d, vm);
+    explain_notes(e, vm);
+    explain_away(e, vm);
+    explain_replica(e, vm);
+    explain_rules(e, &d, vm);
+    explain_guest(e, &d, vm);
+    explain_host(e, vm);
+    place_plan(&d, s->vm, s->vms);
+    if (vm->ahead_of != NULL) {
+        explain_line(e, "the VM starts with priority %s, because VM '%s' depends on it (start_after)",
+                     priority_key((enum priority)order_priority(vm)), vm->ahead_of->name);
+    }
+    explain_waits(e, &d, vm);
+    if (vm->error[0] != '\0') {
+        explain_line(e, "last error: %s", vm->error);
+    }
+    if (vm->home != 0) {
+        explain_line(e, "original node: '%s' (a drain moved the VM away)", decide_node_name(&d, vm->home));
+    }
+    explain_line(e, "nodes:");
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].id != 0) {
+            explain_verdict(e, &d, vm, &s->node[id]);
+        }
+    }
+    decide_fini(&d);
+}
+
+int core_explain_vm(const struct state *s, const struct world *w, const char *name, struct buf *out)
+{
+    const struct vm *vm = state_vm(s, name);
+
+    if (vm == NULL) {
+        return RC_NOT_FOUND;
+    }
+    explain_vm(s, w, vm, &(struct explanation){.text = out});
+    return 0;
+}

@@ -1,0 +1,186 @@
+#include "core/explain/outlook.h"
+
+#include <stdlib.h>
+
+#include "core/fence/disk_fence.h"
+#include "core/fence/verify.h"
+#include "core/op/op.h"
+#include "core/placement/impl.h"
+
+#define GUESS_FENCE_MS 5000
+#define GUESS_START_MS 2000
+
+/* ---- where a VM would go ---- */
+
+static void remark_on(const struct decide *d, const struct vm *vm, struct node_rank *r)
+{
+    text_format(r->remark, sizeof r->remark, "%s",
+                vm_claim(vm, r->node) != NULL                    ? "current node"
+                : (d->unsteady & NODE_BIT(r->node)) != 0         ? "last resort: the node was lost repeatedly"
+                : (place_preferred(vm) & NODE_BIT(r->node)) != 0 ? "preferred owner"
+                : vm->owner == r->node                           ? "previous node"
+                : r->rating.short_of_memory                      ? "short of memory"
+                : r->rating.overloaded                           ? "would be overloaded"
+                                                                 : "");
+}
+
+static int spare_nodes_with(const struct state *s, const struct world *w, const struct vm *vm, uint32_t node)
+{
+    struct spare sp;
+
+    return core_spare(s, w, vm, node, &sp) == 0 && sp.vms > 0 ? (int)sp.nodes : -1;
+}
+
+unsigned outlook_where(const struct state *s, const struct world *w, const struct vm *vm,
+                       struct node_rank out[NODES_MAX])
+{
+    const struct place p = {.need_room = true};
+    node_set fit = 0, excluded = 0;
+    unsigned n = 0, rank = 0;
+    enum place_ground ground;
+    char why[TEXT_SIZE];
+    struct decide d;
+    bool soon;
+
+    decide_init(&d, s, w, NULL);
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (vm_claim(vm, id) != NULL) {
+            out[n] = (struct node_rank){id, 0, rating_of(&d, vm, id), -1, ""};
+            remark_on(&d, vm, &out[n++]);
+        } else if (s->node[id].id != 0) {
+            *(place_fits(&d, vm, id, &p, &soon, why) ? &fit : &excluded) |= NODE_BIT(id);
+        }
+    }
+    while (fit != 0) {
+        uint32_t id = place_best(&d, fit, place_preferred(vm), vm, &ground);
+
+        out[n] = (struct node_rank){id, ++rank, rating_of(&d, vm, id), -1, ""};
+        remark_on(&d, vm, &out[n++]);
+        fit &= ~NODE_BIT(id);
+    }
+    for (; excluded != 0; excluded &= excluded - 1) {
+        uint32_t id = node_set_first(excluded);
+
+        (void)place_fits(&d, vm, id, &p, &soon, why);
+        out[n] = (struct node_rank){id, 0, rating_of(&d, vm, id), -1, ""};
+        text_format(out[n++].remark, TEXT_SIZE, "excluded: %.370s", why);
+    }
+    decide_fini(&d);
+    for (unsigned i = 0; i < n; i++) {
+        if (out[i].rank != 0 ? out[i].rank <= RANKS_WITH_SPARE : vm_claim(vm, out[i].node) != NULL) {
+            out[i].spare_nodes = spare_nodes_with(s, w, out[i].rank != 0 ? vm : NULL, out[i].node);
+        }
+    }
+    return n;
+}
+
+/* ---- if a node were lost ---- */
+
+uint32_t outlook_fence_ms(const struct state *s, const struct node *n)
+{
+    uint32_t ms = n->pace.fence_ms;
+
+    if (fences_of_power(s, n->id) == 0 || !fence_is_possible(s, n->id)) {
+        return n->armed_ms != 0 ? core_takeover_ms(s, n) : FENCE_NEVER;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX && ms == 0; id++) { /* hosts tend to have the same kind of BMC */
+        ms = s->node[id].id != 0 ? s->node[id].pace.fence_ms : 0;
+    }
+    return ms != 0 ? ms : GUESS_FENCE_MS;
+}
+
+/* Nodes start starts_per_node VMs at a time, and volumes admit a number of starts in each BOOT_MS. */
+struct queues {
+    uint64_t work_ms[NODES_MAX + 1];
+    unsigned starts[NODES_MAX + 1];
+    unsigned *on_volume; /* owned; in the order of s->volume */
+};
+
+static uint64_t starts_after_ms(const struct state *s, struct queues *q, const struct vm *vm,
+                                uint32_t start_ms)
+{
+    uint32_t slots = s->opt.starts_per_node, node = vm->plan;
+    uint64_t ms =
+        q->starts[node] < slots ? 0 : q->work_ms[node] / q->starts[node] * (q->starts[node] / slots);
+
+    q->work_ms[node] += start_ms;
+    q->starts[node]++;
+    for (unsigned i = 0; i < s->volumes; i++) {
+        uint32_t most = order_most_starts(s, s->volume[i]);
+        uint64_t turn_ms =
+            most != 0 && vm_is_on(vm, s->volume[i]) ? (uint64_t)(q->on_volume[i]++ / most) * BOOT_MS : 0;
+
+        ms = turn_ms > ms ? turn_ms : ms;
+    }
+    return ms;
+}
+
+static void fail_over(struct decide *d, struct queues *q, uint32_t first_ms, struct vm_failover *f)
+{
+    const struct place p = {.need_room = true};
+    uint32_t start_ms = f->vm->pace.start_ms != 0 ? f->vm->pace.start_ms : GUESS_START_MS;
+    uint64_t ms;
+    bool soon = false;
+
+    if (f->vm->unit == 0) {
+        decide_vm(d, f->vm);
+        text_copy(f->why, sizeof f->why, d->note);
+        return;
+    }
+    f->to = place_of(d, f->vm, &p, &soon, f->why);
+    if (f->to != 0) {
+        ms = first_ms + starts_after_ms(d->s, q, f->vm, start_ms) + start_ms;
+        f->down_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
+        f->measured = f->vm->pace.start_ms != 0;
+    }
+}
+
+static void lose(struct state *s, struct world *w, struct node *n)
+{
+    const struct event e = {.kind = EV_NODE_DOWN, .node = n->id, .time_ms = s->time_ms};
+    struct applied applied = {0};
+    struct apply a = {s, &e, ++s->index, &applied};
+
+    w->present &= ~NODE_BIT(n->id);
+    w->ring &= ~NODE_BIT(n->id);
+    state_touch_begin(s);
+    state_touch(s, NULL);
+    node_lose(&a, n, NODE_UNCLEAN);
+    node_down(&a, n, true);
+    state_touch_end(s);
+}
+
+int outlook_if_lost(struct state *copy, const struct world *w, uint32_t node, uint32_t first_ms,
+                    void (*cb)(void *ctx, const struct vm_failover *f), void *ctx)
+{
+    struct queues q = {.on_volume = calloc(copy->volumes + 1, sizeof *q.on_volume)};
+    struct vm **lost = malloc((copy->vms + 1) * sizeof(struct vm *));
+    struct world after = *w;
+    struct decide d;
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < copy->vms && lost != NULL; i++) {
+        if (vm_claim(copy->vm[i], node) != NULL) {
+            lost[n++] = copy->vm[i];
+        }
+    }
+    lose(copy, &after, &copy->node[node]);
+    decide_init(&d, copy, &after, NULL);
+    d.all = true;
+    (void)place_plan(&d, lost, n);
+    d.rc = lost == NULL || q.on_volume == NULL ? RC_NO_MEMORY : d.rc;
+    for (unsigned unit = 1; unit <= d.units + 1 && d.rc == 0; unit++) { /* last those that are in no unit */
+        for (unsigned i = 0; i < n; i++) {
+            struct vm_failover f = {.vm = lost[i]};
+
+            if (lost[i]->unit == (unit <= d.units ? unit : 0)) {
+                fail_over(&d, &q, first_ms, &f);
+                cb(ctx, &f);
+            }
+        }
+    }
+    decide_fini(&d);
+    free(lost);
+    free(q.on_volume);
+    return d.rc;
+}

@@ -1,0 +1,232 @@
+/* disk_fence_apply.c - disks that were cut off from a node, and keys that nodes register for theirs (D7). */
+#include "core/fence/disk_fence.h"
+#include "core/fence/verify.h"
+#include "core/guest/guest.h"
+
+#include <string.h>
+
+/* ---- cut off ---- */
+
+/* Both have to be so, in whatever order they come: its disks are cut off, and it has ended its VMs. */
+static void free_vms(struct apply *a, struct node *n)
+{
+    if (n->ended && node_is_cut_off(a->s, n->id)) {
+        node_drop_cut_off(a, n->id, n->loss);
+    }
+}
+
+void disk_fence_begins(struct state *s, const struct fence_device *f, uint32_t node)
+{
+    const struct fence_device *k = state_fence_next(s, node, f->level, "");
+
+    for (; k != NULL; k = state_fence_next(s, node, k->level, k->name)) {
+        state_fence(s, k->name)->keyed &= ~NODE_BIT(node);
+    }
+}
+
+/* What it was registering as it was lost may reach the disks after the fence. */
+static const struct fence_device *still_registering(const struct state *s, uint32_t node, uint32_t level)
+{
+    const struct fence_device *f = state_fence_next(s, node, level, "");
+
+    while (f != NULL && (f->busy & NODE_BIT(node)) == 0) {
+        f = state_fence_next(s, node, level, f->name);
+    }
+    return f;
+}
+
+bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
+{
+    const struct fence_device *f = state_fence(a->s, j->subject), *k;
+
+    if (f == NULL || !fence_cuts_disks(a->s, f) || fence_power_next(a->s, n->id, f->level, "") != NULL) {
+        return false; /* its power was switched off as well */
+    }
+    k = still_registering(a->s, n->id, f->level);
+    if (k != NULL) {
+        n->fence_tries++;
+        n->fence_wait = true;
+        text_format(n->error, sizeof n->error,
+                    WORDING(a->s,
+                            "the node was lost while registering its key for fence device '%s'; the "
+                            "registration may still complete and give the node disk access again (D7)",
+                            "D7: it was lost while it registered its key for '%s', and may do so yet"),
+                    k->name);
+        return true;
+    }
+    for (k = state_fence_next(a->s, n->id, f->level, ""); k != NULL;
+         k = state_fence_next(a->s, n->id, f->level, k->name)) {
+        state_fence(a->s, k->name)->cut |= NODE_BIT(n->id);
+    }
+    n->fence_tries = 0; /* those that are left begin anew */
+    n->fence_wait = false;
+    text_format(n->error, sizeof n->error,
+                WORDING(a->s,
+                        "fence device '%s' has blocked the node's access to the shared disks; the node was "
+                        "not powered off",
+                        "its disks were cut off by '%s', and its power is on"),
+                f->name);
+    free_vms(a, n);
+    if (fences_of_power(a->s, n->id) == 0) {
+        op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
+    }
+    return true;
+}
+
+int deadline_ended(struct apply *a)
+{
+    struct node *n = state_node(a->s, (uint32_t)a->e->id);
+
+    if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->index || n->ended) {
+        return reject(
+            a, RC_REFUSED,
+            "the timer is ignored, because the node failure that started it has already been handled");
+    }
+    n->ended = true;
+    free_vms(a, n);
+    return 0;
+}
+
+/* ---- nodes ---- */
+
+void disk_fence_node_up(struct state *s, uint32_t node, bool new_boot)
+{
+    for (unsigned i = 0; i < s->fences; i++) {
+        struct fence_device *f = s->fence[i];
+
+        f->busy &= ~NODE_BIT(node);
+        f->wait &= ~NODE_BIT(node);
+        f->failed &= ~NODE_BIT(node);
+        f->keyed &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
+        f->cut &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
+        f->said_off &= new_boot ? ~NODE_BIT(node) : ~(node_set)0; /* N5: it may have been off */
+    }
+}
+
+void disk_fence_forget(struct state *s, uint32_t node)
+{
+    disk_fence_node_up(s, node, true);
+    for (unsigned i = 0; i < s->fences; i++) {
+        s->fence[i]->verified &= ~NODE_BIT(node);
+        s->fence[i]->refuted &= ~NODE_BIT(node);
+    }
+    for (unsigned i = 0; i < s->volumes; i++) {
+        s->volume[i]->on_luns &= ~NODE_BIT(node);
+    }
+}
+
+/* ---- keys ---- */
+
+int check_key_job(struct apply *a, const struct fence_device *f)
+{
+    node_set bit = NODE_BIT(a->e->node);
+
+    if (!fence_has_keys(a->s, f) || (f->nodes & bit) == 0 || a->e->to != a->e->node) {
+        return reject(a, RC_REFUSED, "fence device '%s' does not use a reservation key for node %u", f->name,
+                      a->e->node);
+    }
+    if ((f->cut & bit) != 0) {
+        return reject(a, RC_REFUSED,
+                      "node '%s' was fenced from its disks and may still have old writes queued, so it must "
+                      "reboot first (D7)",
+                      a->s->node[a->e->node].name);
+    }
+    if ((f->busy & bit) != 0) {
+        return reject(a, RC_REFUSED, "node '%s' is already registering its reservation key",
+                      a->s->node[a->e->node].name);
+    }
+    state_fence(a->s, f->name)->busy |= bit;
+    return 0;
+}
+
+void key_result(struct apply *a, const struct job *j, const char *why)
+{
+    struct fence_device *f = state_fence(a->s, j->subject);
+    node_set bit = NODE_BIT(j->node);
+    char text[TEXT_SIZE];
+
+    if (f == NULL) {
+        return;
+    }
+    if (why == NULL) {
+        f->busy &= ~bit;
+        f->failed &= ~bit;
+        f->keyed |= bit;
+        fence_saw(a, f, j->node, j->id, true); /* N5: `on` succeeds only once the disks list the key */
+        if (f->failed == 0) {
+            fence_note(a, f->name, "");
+        }
+        return;
+    }
+    f->failed |= bit;
+    f->wait |= bit; /* until then it stays busy: its agent may be at work yet */
+    text_format(text, sizeof text, "node '%s' could not register its key: %.300s", a->s->node[j->node].name,
+                why);
+    fence_note(a, f->name, text);
+}
+
+int deadline_unkeyed(struct apply *a)
+{
+    for (unsigned i = 0; i < a->s->fences; i++) {
+        struct fence_device *f = a->s->fence[i];
+
+        for (uint32_t id = 1; id <= NODES_MAX; id++) {
+            if ((f->wait & NODE_BIT(id)) != 0 && (name_hash(f->name) ^ id) == a->e->id) {
+                f->wait &= ~NODE_BIT(id);
+                f->busy &= ~NODE_BIT(id);
+                return 0;
+            }
+        }
+    }
+    return reject(a, RC_REFUSED,
+                  "the scheduled retry is not needed, because the node is no longer waiting to register its "
+                  "disk reservation key");
+}
+
+void disk_fence_keys_lost(struct apply *a, const char *device)
+{
+    struct fence_device *f = state_fence(a->s, device);
+
+    if (f != NULL) {
+        f->keyed = 0;
+    }
+}
+
+/* ---- commands ---- */
+
+static int check_gone(struct apply *a, const struct fence_device *old)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(a->s, id);
+
+        if (n != NULL && (old->cut & NODE_BIT(id)) != 0 && n->state != NODE_OFFLINE) {
+            (void)reject(a, RC_REFUSED,
+                         "fence device '%s' is currently blocking disk access for node '%s' (D7)", old->name,
+                         n->name);
+            advise(a, "reboot the node, or power it off and then run: clusterctl node confirm-down %s",
+                   n->name);
+            return RC_REFUSED;
+        }
+    }
+    return 0;
+}
+
+int check_disk_fence(struct apply *a, const struct fence_device *f, const struct fence_device *old)
+{
+    if ((old != NULL && check_gone(a, old) != 0) || (f != NULL && shared_check_fence(a, f) != 0)) {
+        return a->out->rc;
+    }
+    for (unsigned i = 0; i < a->s->vms && f != NULL && fence_has_keys(a->s, f); i++) {
+        const struct vm *vm = a->s->vm[i];
+        uint32_t on = vm->claims > 0 ? vm->claim[0].node : 0;
+
+        if (on != 0 && (old == NULL || (old->keyed & NODE_BIT(on)) == 0) && vm_is_behind(a->s, vm, f, on)) {
+            (void)reject(a, RC_REFUSED, "VM '%s' is running on a disk that fence device '%s' controls",
+                         vm->name, f->name);
+            advise(a, "stop the VMs on that storage, add the device, then start the VMs again; once one node "
+                      "registers its key, nodes without a key cannot write");
+            return RC_REFUSED;
+        }
+    }
+    return 0;
+}

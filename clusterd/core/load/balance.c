@@ -1,0 +1,419 @@
+/*
+ * balance.c - finds the live migration that removes the most waiting time (REQ-P6).
+ *
+ * Gains and costs are in the same unit, CPU seconds that VMs wait. Uneven load alone is no reason to move.
+ */
+#include "core/load/optimize.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/units.h"
+#include "core/placement/rating.h"
+#include "core/state_edit.h"
+
+#define GAIN_MIN         (ONE_CPU / 20)
+#define WAITING_MAX      1e9f    /* two such figures add up without overflow */
+#define PAYBACK          2       /* a migration must gain so many times its cost */
+#define HORIZON_MAX_MS   3600000 /* a shortage is expected to last as long again as it has, up to this time */
+#define MARGIN_PERCENT   5       /* the target must end up this much less loaded than the source is */
+#define HEADROOM_PERCENT 20   /* so much of the source's CPUs is worth freeing beyond the waiting time … */
+#define HEADROOM_WEIGHT  0.25 /* … at this weight */
+#define CANDIDATES_MAX   256  /* VMs for which one decision seeks a target */
+#define SPARE_CHECK_VMS  4000 /* a check of the failover capacity reads every VM; this bounds their sum */
+
+struct candidate {
+    const struct vm *vm;
+    enum shortage of;
+    uint32_t demand, gain; /* in ONE_CPU */
+    uint32_t takes_ms, still_ms;
+    double worth; /* the gain over the horizon, less the cost */
+};
+
+struct search {
+    struct decide d;
+    bool on_request;
+    node_set suffering; /* their VMs wait */
+    node_set busy;      /* they take part in a migration, or their samples do not show its effect yet */
+    struct candidate *candidate;
+    unsigned candidates;
+};
+
+/* ---- what nodes lack ---- */
+
+static const struct node_load *load_of(const struct decide *d, uint32_t node)
+{
+    return load_of_node(d->w->loads, &d->s->opt, node);
+}
+
+/* For how long the node has been short of that, at least one window; 0: not long enough to act. */
+static uint64_t short_for_ms(const struct search *se, uint32_t node, enum shortage of)
+{
+    const struct node_load *n = load_of(&se->d, node);
+    uint64_t window = se->d.s->opt.balance_window_ms, ms;
+
+    if (n == NULL || n->short_since_ms[of] == 0) {
+        return 0;
+    }
+    ms = se->d.w->loads->now_ms - n->short_since_ms[of];
+    return ms >= window ? ms : se->on_request ? window : 0;
+}
+
+/* How many vCPUs wait for that resource, in ONE_CPU. A memory stall is assumed to hold up all busy ones. */
+static float waiting(const struct load *l, enum shortage of)
+{
+    float busy = l->of[LOAD_CPU] > ONE_CPU ? l->of[LOAD_CPU] : ONE_CPU;
+
+    return of == SHORT_OF_CPU     ? l->of[LOAD_READY]
+           : l->of[LOAD_SWAP] > 0 ? busy * l->of[LOAD_STALL] / 1000
+                                  : 0;
+}
+
+static uint32_t waiting_on(const struct decide *d, uint32_t node)
+{
+    const struct load *last = &load_of(d, node)->series.last;
+    float sum = waiting(last, SHORT_OF_CPU) + waiting(last, SHORT_OF_MEMORY);
+
+    return (uint32_t)(sum < WAITING_MAX ? sum : WAITING_MAX);
+}
+
+/* The node's last sample is of exactly the VMs that it has now. */
+static bool is_settled(const struct decide *d, uint32_t node)
+{
+    const struct node_load *load = load_of(d, node);
+    unsigned n;
+    struct vm *const *on = state_on(d->s, node, &n);
+    uint64_t keys = 0;
+
+    for (unsigned i = 0; i < n; i++) {
+        keys ^= vm_claim(on[i], node) != NULL ? load_key(on[i]) : 0;
+    }
+    return load != NULL && load->steady && load->vms == keys;
+}
+
+static bool is_within(const struct decide *d, int64_t since_ms, unsigned windows)
+{
+    return optimize_is_recent(d, since_ms, (int64_t)windows * d->s->opt.balance_window_ms);
+}
+
+/* Checking a node reads all of its VMs, so a target is checked only once it is chosen. */
+static node_set busy_nodes(const struct decide *d, node_set sources)
+{
+    node_set set = ~d->open;
+
+    for (unsigned i = 0; i < d->s->ops; i++) {
+        const struct op *o = &d->s->op[i];
+
+        if (o->state < OPS_DONE && op_row(o->kind)->moves) {
+            set |= (o->from != 0 ? NODE_BIT(o->from) : 0) | (o->to != 0 ? NODE_BIT(o->to) : 0);
+        }
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node_balance *b = &d->s->node[id].balance;
+
+        set |= b->to != 0 ? NODE_BIT(id) | NODE_BIT(b->to) : is_within(d, b->failed_ms, 1) ? NODE_BIT(id) : 0;
+        if (load_of(d, id) == NULL || ((sources & ~set & NODE_BIT(id)) != 0 && !is_settled(d, id))) {
+            set |= NODE_BIT(id);
+        }
+    }
+    return set;
+}
+
+/* ---- which VM ---- */
+
+/* Returns false if the migration is not expected to converge. */
+static bool estimate_migration(const struct state *s, struct candidate *c)
+{
+    const struct vm *vm = c->vm;
+    const struct pace *pace = &state_measured(s, vm->claim[0].node)->pace;
+    uint64_t kib = vm->pace.kib != 0 ? vm->pace.kib : vm->memory_mib * 1024, ms;
+    struct exit_line line;
+
+    pace_line(pace, &line);
+    if (vm->pace.dirty_kib_s >= line.kib_s) {
+        return false;
+    }
+    ms = kib * 1000 / (line.kib_s - vm->pace.dirty_kib_s) +
+         (pace->begin_ms != 0 ? pace->begin_ms : GUESS_BEGIN_MS);
+    c->takes_ms = (uint32_t)ms;
+    c->still_ms = vm->pace.still_ms != 0 ? vm->pace.still_ms : GUESS_STILL_MS;
+    return ms < vm->set.migrate_timeout_ms;
+}
+
+/* The last sample shows an earlier migration's effect, and the average ignores a spike: the lower counts. */
+static uint32_t gain_of(const struct load_series *node, const struct candidate *c)
+{
+    float last = waiting(&node->last, c->of), usual = waiting(&node->window, c->of);
+    float all = last < usual ? last : usual, freed = (float)c->vm->memory_mib;
+    float part = c->of == SHORT_OF_CPU ? (float)c->demand : all * freed / node->last.of[LOAD_SWAP];
+
+    part = part < all ? part : all;
+    return (uint32_t)(part < WAITING_MAX ? part : WAITING_MAX);
+}
+
+/* Of two VMs that both end the waiting, prefer the one that also leaves the node some room for peaks. */
+static double headroom_of(const struct decide *d, const struct candidate *c)
+{
+    double most = (double)d->s->node[c->vm->claim[0].node].cpus * ONE_CPU * HEADROOM_PERCENT / 100;
+    double freed = c->of == SHORT_OF_CPU ? (double)c->demand - c->gain : 0;
+
+    return (freed < most ? freed : most) / ONE_CPU;
+}
+
+static void consider(struct search *se, const struct vm *vm, enum shortage of)
+{
+    uint64_t horizon_ms = short_for_ms(se, vm->claim[0].node, of);
+    struct candidate c = {.vm = vm, .of = of, .demand = load_demand(se->d.w->loads, vm)};
+    double gain, cost;
+
+    if (horizon_ms == 0 || !estimate_migration(se->d.s, &c)) {
+        return;
+    }
+    c.gain = gain_of(&load_of(&se->d, vm->claim[0].node)->series, &c);
+    horizon_ms = horizon_ms < HORIZON_MAX_MS ? horizon_ms : HORIZON_MAX_MS;
+    gain = (double)c.gain / ONE_CPU * (double)horizon_ms;
+    /* Copying keeps about half a CPU busy at each end, and all vCPUs wait during the downtime. */
+    cost = c.takes_ms + (double)c.still_ms * vm->cpus;
+    c.worth = gain + HEADROOM_WEIGHT * headroom_of(&se->d, &c) * (double)horizon_ms - cost;
+    if (c.gain >= GAIN_MIN && gain >= PAYBACK * cost) {
+        se->candidate[se->candidates++] = c;
+    }
+}
+
+/* The most CPU demand that some node could take. It spares the search for VMs that fit nowhere. */
+static uint64_t largest_gap(const struct search *se)
+{
+    uint64_t most = 0;
+
+    for (node_set left = ~se->busy & ~se->suffering; left != 0; left &= left - 1) {
+        uint32_t id = node_set_first(left);
+        uint64_t all = (uint64_t)se->d.s->node[id].cpus * ONE_CPU, used = rating_demand(&se->d, id);
+        uint64_t gap = se->d.used.cpus[id] < se->d.s->node[id].cpus ? all : used < all ? all - used : 0;
+
+        most = gap > most ? gap : most;
+    }
+    return most;
+}
+
+static int by_worth(const void *a, const void *b)
+{
+    const struct candidate *x = a, *y = b;
+
+    return x->worth != y->worth ? (x->worth > y->worth ? -1 : 1) : strcmp(x->vm->name, y->vm->name);
+}
+
+static void find_candidates(struct search *se)
+{
+    uint64_t gap = largest_gap(se);
+
+    for (node_set left = se->suffering & ~se->busy; left != 0; left &= left - 1) {
+        uint32_t node = node_set_first(left);
+        enum shortage of = short_for_ms(se, node, SHORT_OF_MEMORY) != 0 ? SHORT_OF_MEMORY : SHORT_OF_CPU;
+        unsigned n;
+        struct vm *const *on = state_on(se->d.s, node, &n);
+
+        for (unsigned i = 0; i < n; i++) {
+            if (vm_claim(on[i], node) != NULL && load_demand(se->d.w->loads, on[i]) <= gap &&
+                !is_within(&se->d, on[i]->moved_ms, LONG_WINDOWS) && optimize_may_move(&se->d, on[i])) {
+                consider(se, on[i], of);
+            }
+        }
+    }
+    qsort(se->candidate, se->candidates, sizeof *se->candidate, by_worth);
+}
+
+/* ---- where to ---- */
+
+static bool has_capacity(const struct search *se, const struct candidate *c, uint32_t node,
+                         uint32_t source_percent)
+{
+    const struct node_load *n = load_of(&se->d, node);
+    uint32_t cpus = se->d.s->node[node].cpus;
+    struct rating r = rating_of(&se->d, c->vm, node);
+    /* With a CPU for each vCPU, the VMs may use the node fully without waiting for each other. */
+    bool has_own_cpus =
+        se->d.used.cpus[node] + c->vm->cpus <= cpus && n->other_cpu <= (float)cpus * ONE_CPU / 4;
+
+    return n->short_since_ms[SHORT_OF_CPU] == 0 && !r.short_of_memory &&
+           n->available_mib >= c->vm->memory_mib && (!r.overloaded || has_own_cpus) &&
+           (c->of == SHORT_OF_MEMORY || r.cpu_percent + MARGIN_PERCENT <= source_percent);
+}
+
+/* 0: there is none. */
+static uint32_t find_target(const struct search *se, const struct candidate *c)
+{
+    uint32_t from = c->vm->claim[0].node, source_percent = rating_of(&se->d, c->vm, from).cpu_percent;
+    node_set preferred = place_preferred(c->vm), nodes = 0;
+    node_set allowed = ~(se->busy | se->d.unsteady | se->d.live_closed | NODE_BIT(from)) &
+                       optimize_no_worse(&se->d, c->vm) &
+                       ((preferred & NODE_BIT(from)) != 0 ? preferred : ~(node_set)0);
+    char why[TEXT_SIZE];
+    bool soon = false;
+
+    for (node_set left = allowed; left != 0; left &= left - 1) {
+        nodes |= has_capacity(se, c, node_set_first(left), source_percent) ? left & -left : 0;
+    }
+    return nodes == 0
+               ? 0
+               : place_choose(&se->d, c->vm, &(struct place){.avoid = ~nodes, .need_room = true}, &soon, why);
+}
+
+/* The cluster could lose as many nodes afterwards as it must, or at least as many as now. */
+static bool keeps_failover_capacity(const struct decide *d, const struct vm *vm, uint32_t to)
+{
+    struct spare_case what = {.vm = vm, .to = to, .enough = optimize_spare_nodes(d->s)};
+    struct spare before, after;
+
+    if (core_spare_if(d->s, d->w, &what, &after) != 0) {
+        return false;
+    }
+    what.vm = NULL;
+    return after.nodes >= what.enough ||
+           (core_spare_if(d->s, d->w, &what, &before) == 0 &&
+            (after.nodes != before.nodes ? after.nodes > before.nodes : after.without <= before.without));
+}
+
+/* ---- the advice ---- */
+
+static void say_shortage(const struct search *se, uint32_t node, char out[TEXT_SIZE])
+{
+    const struct load *l = &load_of(&se->d, node)->series.last;
+
+    if (short_for_ms(se, node, SHORT_OF_MEMORY) != 0) {
+        text_format(out, TEXT_SIZE,
+                    "node '%s' waits for memory %.0f %% of the time, and has swapped out %s of its VMs",
+                    se->d.s->node[node].name, (double)l->of[LOAD_STALL] / 10,
+                    mib_text((uint64_t)l->of[LOAD_SWAP]).text);
+    } else {
+        text_format(out, TEXT_SIZE, "VMs on node '%s' wait for a CPU %.0f %% of the time",
+                    se->d.s->node[node].name,
+                    (double)(100 * l->of[LOAD_READY] / (l->of[LOAD_CPU] + l->of[LOAD_READY])));
+    }
+}
+
+static void advise_migration(const struct search *se, const struct candidate *c, uint32_t to,
+                             struct advice *out)
+{
+    uint32_t from = c->vm->claim[0].node, before = waiting_on(&se->d, from) + waiting_on(&se->d, to);
+    char shortage[TEXT_SIZE];
+
+    *out =
+        (struct advice){ADVICE_MIGRATE, c->vm, from, to, before, before > c->gain ? before - c->gain : 0, ""};
+    say_shortage(se, from, shortage);
+    text_format(out->why, sizeof out->why,
+                "%.140s; migrating '%s' to node '%s' should reduce the waiting vCPUs from %.2f to %.2f, and "
+                "take %s with %s of downtime",
+                shortage, c->vm->name, se->d.s->node[to].name, (double)out->before / ONE_CPU,
+                (double)out->expected / ONE_CPU, duration_text(c->takes_ms).text,
+                duration_text(c->still_ms).text);
+}
+
+/* Returns why there is no advice, or NULL. */
+static const char *choose(struct search *se, struct advice *out)
+{
+    unsigned checks = SPARE_CHECK_VMS / (se->d.s->vms + 1) + 1;
+    const char *why = "no other node has the capacity for one of its VMs without breaking a rule";
+
+    se->busy = busy_nodes(&se->d, se->suffering);
+    if ((se->suffering & ~se->busy) == 0) {
+        return "the effect of the last migration or other change on the node is not measured yet";
+    }
+    find_candidates(se);
+    if (se->candidates == 0 && largest_gap(se) != 0) {
+        return "each of its VMs is exempt, moved recently, fits on no other node, or would gain less than "
+               "its migration costs";
+    }
+    for (unsigned i = 0; i < se->candidates && i < CANDIDATES_MAX && checks > 0; i++) {
+        uint32_t to = find_target(se, &se->candidate[i]);
+
+        while (to != 0 && !is_settled(&se->d, to)) {
+            se->busy |= NODE_BIT(to);
+            to = find_target(se, &se->candidate[i]);
+        }
+        if (to != 0 && keeps_failover_capacity(&se->d, se->candidate[i].vm, to)) {
+            advise_migration(se, &se->candidate[i], to, out);
+            return NULL;
+        }
+        if (to != 0) {
+            why = "a migration would reduce the failover capacity";
+            checks--;
+        }
+    }
+    return why;
+}
+
+void balance_advise(const struct state *s, const struct world *w, bool on_request, struct advice *out)
+{
+    struct search se = {.d = {.s = s, .w = w}, .on_request = on_request};
+    char shortage[TEXT_SIZE];
+    const char *why;
+
+    *out = (struct advice){.kind = ADVICE_NONE};
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].id != 0 && s->node[id].state == NODE_ONLINE &&
+            (short_for_ms(&se, id, SHORT_OF_CPU) != 0 || short_for_ms(&se, id, SHORT_OF_MEMORY) != 0)) {
+            se.suffering |= NODE_BIT(id);
+        }
+    }
+    if (se.suffering == 0) {
+        return;
+    }
+    decide_init(&se.d, s, w, NULL);
+    se.candidate = malloc((s->vms + 1) * sizeof *se.candidate);
+    why = se.candidate == NULL || se.d.rc != 0 ? "out of memory" : optimize_waits(s);
+    why = why != NULL ? why : choose(&se, out);
+    if (why != NULL) {
+        out->node = node_set_first((se.suffering & ~se.busy) != 0 ? se.suffering & ~se.busy : se.suffering);
+        say_shortage(&se, out->node, shortage);
+        text_format(out->why, sizeof out->why, "%.200s, but no VM is migrated: %s", shortage, why);
+    }
+    free(se.candidate);
+    decide_fini(&se.d);
+}
+
+int balance_fill(const struct advice *advice, struct event *e)
+{
+    int rc = event_put(e, "mode", "live");
+
+    text_copy(e->subject, sizeof e->subject, advice->vm->name);
+    text_copy(e->why, sizeof e->why, advice->why);
+    e->to = advice->to;
+    e->flags |= EVF_BALANCE;
+    rc = rc != 0 ? rc : event_putf(e, "waiting", "%u", advice->before);
+    return rc != 0 ? rc : event_putf(e, "expected", "%u", advice->expected);
+}
+
+/* ---- what came of it ---- */
+
+static void emit_result(struct decide *d, const struct node *n, bool measured)
+{
+    const struct node_balance *b = &n->balance;
+    struct event *e =
+        measured
+            ? decide_emit(d, EV_BALANCE_RESULT,
+                          "the waiting vCPUs on both nodes went from %.2f to %.2f; the estimate was %.2f",
+                          (double)b->before / ONE_CPU,
+                          ((double)waiting_on(d, n->id) + waiting_on(d, b->to)) / ONE_CPU,
+                          (double)b->expected / ONE_CPU)
+            : decide_emit(d, EV_BALANCE_RESULT,
+                          "the gain is unknown, because one of the nodes changed or sent no load samples");
+
+    if (e != NULL) {
+        e->node = n->id;
+        e->to = b->to;
+        text_copy(e->subject, sizeof e->subject, b->vm);
+    }
+}
+
+void balance_decide_result(struct decide *d)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = &d->s->node[id];
+        bool ended = n->id != 0 && n->balance.ended_ms != 0;
+        bool measured = ended && n->balance.to != 0 && is_settled(d, id) && is_settled(d, n->balance.to);
+
+        if (measured || (ended && !is_within(d, n->balance.ended_ms, 1))) {
+            emit_result(d, n, measured);
+        }
+    }
+}

@@ -1,0 +1,248 @@
+#include "core/load/load.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/decide/decide.h"
+
+#define SAMPLES_PER_WINDOW 10
+#define INTERVAL_MAX_MS    30000
+#define MISSED_SAMPLES     3 /* after which a node's load is unknown */
+#define SLOTS_MAX          (1u << 17)
+#define KEPT_MS            (UINT64_C(7) * 86400000) /* a stopped or removed VM is remembered this long */
+
+/* VMs suffer if they spend this share of their time waiting. Once that has lasted for a window, it counts
+ * until the share is below the second figure. */
+#define SHORT_FROM  0.05f
+#define SHORT_UNTIL 0.02f
+/* On a node whose CPUs are all in use, a much smaller share is already caused by the overload. */
+#define SATURATED        0.97f
+#define SATURATED_WEIGHT 25
+#define READY_MIN        (0.05f * ONE_CPU) /* nearly idle VMs have a high share, but lose nothing */
+
+uint32_t load_interval_ms(const struct options *opt)
+{
+    uint32_t ms = opt->balance_window_ms / SAMPLES_PER_WINDOW;
+
+    return ms < INTERVAL_MAX_MS ? ms : INTERVAL_MAX_MS;
+}
+
+uint64_t load_key(const struct vm *vm)
+{
+    return name_hash(vm->uuid) | 1; /* 0 marks a free slot */
+}
+
+/* ---- the table of VMs ---- */
+
+/* The key's slot, or the free one that it would get. */
+static struct load_series *slot_of(const struct loads *l, uint64_t key)
+{
+    unsigned at = (unsigned)(key >> 32) & (l->slots - 1);
+
+    while (l->vm[at].key != 0 && l->vm[at].key != key) {
+        at = (at + 1) & (l->slots - 1);
+    }
+    return &l->vm[at];
+}
+
+static bool is_kept(const struct loads *l, const struct load_series *v)
+{
+    return v->key != 0 && l->now_ms - v->at_ms < KEPT_MS;
+}
+
+/* Drops old entries, and leaves the table at most a third full. False: it is unchanged. */
+static bool rebuild(struct loads *l)
+{
+    struct load_series *old = l->vm, *table;
+    unsigned old_slots = l->slots, kept = 0, slots = 64;
+
+    for (unsigned i = 0; i < old_slots; i++) {
+        kept += is_kept(l, &old[i]);
+    }
+    while (slots < 3 * kept) {
+        slots *= 2;
+    }
+    table = slots <= SLOTS_MAX ? calloc(slots, sizeof *table) : NULL;
+    if (table == NULL) {
+        return false;
+    }
+    l->vm = table;
+    l->slots = slots;
+    l->vms = kept;
+    for (unsigned i = 0; i < old_slots; i++) {
+        if (is_kept(l, &old[i])) {
+            *slot_of(l, old[i].key) = old[i];
+        } else {
+            free(old[i].day);
+        }
+    }
+    free(old);
+    return true;
+}
+
+void loads_fini(struct loads *l)
+{
+    for (unsigned i = 0; i < l->slots; i++) {
+        free(l->vm[i].day);
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        free(l->node[id].series.day);
+    }
+    free(l->vm);
+    memset(l, 0, sizeof *l);
+}
+
+/* ---- averages ---- */
+
+static void blend(struct load *average, const struct load *sample, float weight)
+{
+    for (unsigned f = 0; f < LOAD_FIGURES; f++) {
+        average->of[f] += (sample->of[f] - average->of[f]) * weight;
+    }
+}
+
+/* The first samples count equally, so that a new average does not start from zero. */
+static float weight_of(const struct load_series *series, const struct options *opt, unsigned windows)
+{
+    uint32_t span = windows * (opt->balance_window_ms / load_interval_ms(opt));
+
+    return 1.0f / (float)(series->samples < span ? series->samples : span);
+}
+
+static void add_to_day(struct load_day *day, uint64_t now_ms, const struct load *sample)
+{
+    uint64_t step = now_ms / LOAD_STEP_MS;
+    unsigned at = (unsigned)(step % LOAD_DAY_STEPS);
+
+    for (uint64_t k = 0; k < step - day->step && k < LOAD_DAY_STEPS; k++) {
+        day->samples[(step - k) % LOAD_DAY_STEPS] = 0;
+    }
+    day->step = step;
+    day->samples[at] += day->samples[at] < UINT16_MAX;
+    blend(&day->mean[at], sample, 1.0f / (float)day->samples[at]);
+}
+
+static void add_to_series(const struct loads *l, const struct options *opt, struct load_series *series,
+                          const struct load *sample)
+{
+    series->at_ms = l->now_ms;
+    series->samples += series->samples < UINT32_MAX;
+    series->last = *sample;
+    blend(&series->window, sample, weight_of(series, opt, 1));
+    blend(&series->long_term, sample, weight_of(series, opt, LONG_WINDOWS));
+    if (series->day == NULL) {
+        series->day = calloc(1, sizeof *series->day);
+    }
+    if (series->day != NULL) {
+        add_to_day(series->day, l->now_ms, sample);
+    }
+}
+
+static void note_shortage(const struct loads *l, const struct options *opt, uint64_t *since_ms, float share)
+{
+    bool lasts = *since_ms != 0 && l->now_ms - *since_ms >= opt->balance_window_ms;
+
+    if (share < (lasts ? SHORT_UNTIL : SHORT_FROM)) {
+        *since_ms = 0;
+    } else if (*since_ms == 0) {
+        *since_ms = l->now_ms;
+    }
+}
+
+/* Adds the VMs' samples to their series. Returns their sum. */
+static struct load add_vms(struct loads *l, const struct options *opt, const struct node_sample *sample,
+                           uint64_t *keys)
+{
+    struct load sum = {{0}}, one;
+    bool has_room = true;
+
+    for (unsigned i = 0; i < sample->vms; i++) {
+        uint64_t key = sample->vm[i].key | 1;
+        struct load_series *series;
+
+        for (unsigned f = 0; f < LOAD_FIGURES; f++) {
+            one.of[f] = (float)sample->vm[i].of[f];
+            sum.of[f] += one.of[f];
+        }
+        *keys ^= key;
+        has_room = has_room && (2 * l->vms < l->slots || rebuild(l));
+        series = l->slots != 0 ? slot_of(l, key) : NULL;
+        if (series != NULL && (series->key != 0 || has_room)) {
+            l->vms += series->key == 0;
+            series->key = key;
+            add_to_series(l, opt, series, &one);
+        }
+    }
+    return sum;
+}
+
+void loads_add(struct loads *l, const struct state *s, uint32_t node, const struct node_sample *sample)
+{
+    const struct options *opt = &s->opt;
+    struct node_load *n = &l->node[node];
+    bool follows = load_of_node(l, opt, node) != NULL;
+    uint64_t keys = 0;
+    struct load all = add_vms(l, opt, sample, &keys);
+    float vm_cpu = all.of[LOAD_CPU], ready = all.of[LOAD_READY], weight;
+
+    if (!follows) { /* its earlier load says nothing now */
+        n->since_ms = l->now_ms;
+        n->series.samples = 0;
+        memset(n->short_since_ms, 0, sizeof n->short_since_ms);
+    }
+    all.of[LOAD_CPU] = (float)sample->cpu > vm_cpu ? (float)sample->cpu : vm_cpu;
+    all.of[LOAD_STALL] = (float)sample->stall;
+    add_to_series(l, opt, &n->series, &all);
+    n->other_cpu += (all.of[LOAD_CPU] - vm_cpu - n->other_cpu) * weight_of(&n->series, opt, 1);
+    n->available_mib = sample->available_mib;
+    n->steady = follows && keys == n->vms;
+    n->vms = keys;
+    weight = all.of[LOAD_CPU] >= SATURATED * ONE_CPU * (float)s->node[node].cpus ? SATURATED_WEIGHT : 1;
+    note_shortage(l, opt, &n->short_since_ms[SHORT_OF_CPU],
+                  ready < READY_MIN ? 0 : weight * ready / (vm_cpu + ready));
+    note_shortage(l, opt, &n->short_since_ms[SHORT_OF_MEMORY],
+                  all.of[LOAD_SWAP] > 0 ? all.of[LOAD_STALL] / 1000 : 0);
+}
+
+/* ---- queries ---- */
+
+const struct node_load *load_of_node(const struct loads *l, const struct options *opt, uint32_t node)
+{
+    const struct node_load *n = l != NULL ? &l->node[node] : NULL;
+
+    return n != NULL && n->series.samples != 0 &&
+                   l->now_ms - n->series.at_ms <= (uint64_t)MISSED_SAMPLES * load_interval_ms(opt)
+               ? n
+               : NULL;
+}
+
+const struct load_series *load_of_vm(const struct loads *l, const struct vm *vm)
+{
+    const struct load_series *series = l != NULL && l->slots != 0 ? slot_of(l, load_key(vm)) : NULL;
+
+    return series != NULL && series->key != 0 ? series : NULL;
+}
+
+uint32_t load_demand(const struct loads *l, const struct vm *vm)
+{
+    const struct load_series *series = load_of_vm(l, vm);
+    float now, usual, most = (float)(vm->cpus != 0 ? vm->cpus : 1) * ONE_CPU;
+
+    if (series == NULL) {
+        return 0;
+    }
+    now = series->window.of[LOAD_CPU] + series->window.of[LOAD_READY];
+    usual = series->long_term.of[LOAD_CPU] + series->long_term.of[LOAD_READY];
+    now = now > usual ? now : usual;
+    return (uint32_t)(now < most ? now : most);
+}
+
+const struct load *load_steps_ago(const struct loads *l, const struct load_series *series, unsigned steps)
+{
+    uint64_t now = l->now_ms / LOAD_STEP_MS, step = now - steps;
+
+    return series->day != NULL && steps <= now && steps < LOAD_DAY_STEPS && step <= series->day->step &&
+                   series->day->samples[step % LOAD_DAY_STEPS] != 0
+               ? &series->day->mean[step % LOAD_DAY_STEPS]
+               : NULL;
+}

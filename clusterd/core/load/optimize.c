@@ -1,0 +1,127 @@
+#include "core/load/optimize.h"
+
+#include "core/exclusive/exclusive.h"
+#include "core/guest/guest.h"
+#include "core/vm/images.h"
+#include "core/volume/lost_path.h"
+#include "core/placement/impl.h"
+
+const char *optimize_waits(const struct state *s)
+{
+    if (s->disarm.index != 0) {
+        return "high availability is paused";
+    }
+    if (s->node_ops > 0) {
+        return "a drain or another operation on a node or volume is in progress";
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (s->node[id].id != 0 && (s->node[id].state == NODE_UNCLEAN || node_may_come(s, &s->node[id]))) {
+            return "a node is lost or has not joined yet";
+        }
+    }
+    for (unsigned i = 0; i < s->ops; i++) {
+        if (s->op[i].state < OPS_DONE && s->op[i].recovery && s->op[i].kind == OP_START) {
+            return "VMs are being recovered";
+        }
+    }
+    return NULL;
+}
+
+bool optimize_can_move(const struct decide *d, const struct vm *vm)
+{
+    return member_obstacle(d->s, vm) == NULL &&
+           (vm->set.migration == MIG_AUTO || vm->set.migration == MIG_LIVE) && vm->wanted == WANT_RUNNING &&
+           vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->op == 0 && vm->job == 0 && !vm->wait &&
+           vm->copy == NULL && vm->abroad == ABROAD_NO && vm->fixed[0] == '\0' && vm_stuck_live(vm) == NULL &&
+           !place_has_rule(vm, RULE_TOGETHER) && (d->live_closed & NODE_BIT(vm->claim[0].node)) == 0 &&
+           vm_exclusive(d->s, vm) == NULL && !vm_is_last_copy(d->s, vm, NULL) &&
+           vm_lost_volume(d->s, vm, vm->claim[0].node) == NULL;
+}
+
+bool optimize_may_move(const struct decide *d, const struct vm *vm)
+{
+    return vm->set.balance != 0 && optimize_can_move(d, vm);
+}
+
+node_set optimize_no_worse(const struct decide *d, const struct vm *vm)
+{
+    return member_no_fuller(vm, vm->claim[0].node) & ~vm_without_uplink(d, vm);
+}
+
+/* The wall clock may have been set back; then the time counts as past. */
+bool optimize_is_recent(const struct decide *d, int64_t since_ms, int64_t span_ms)
+{
+    int64_t ms = d->w->loads->wall_ms - since_ms;
+
+    return since_ms != 0 && ms < span_ms && ms > -span_ms;
+}
+
+uint32_t optimize_spare_nodes(const struct state *s)
+{
+    return s->opt.spare_nodes > 1 ? s->opt.spare_nodes : 1;
+}
+
+static void emit(struct decide *d, const struct advice *advice)
+{
+    struct event *e = decide_emit(d, EV_OP_BEGIN, "%s", advice->why);
+
+    if (e == NULL) {
+        return;
+    }
+    e->node = advice->node;
+    if (advice->kind == ADVICE_MIGRATE) {
+        e->num = OP_LIVE;
+        d->rc = balance_fill(advice, e);
+    } else if (advice->kind == ADVICE_SLEEP) {
+        e->num = OP_DRAIN;
+        e->flags = EVF_SLEEP;
+    } else {
+        e->num = OP_WAKE;
+    }
+}
+
+/* Repairs come before savings. Only one kind is decided at a time, because two might choose the same VM. */
+static int repair(const struct state *s, const struct world *w, struct decisions *out)
+{
+    unsigned before = out->n;
+    struct decide d;
+
+    decide_init(&d, s, w, out);
+    app_checks_decide(&d);
+    if (out->n == before) {
+        uplinks_decide(&d);
+    }
+    if (out->n == before && optimize_waits(s) == NULL) {
+        members_spread(&d);
+    }
+    decide_fini(&d);
+    return d.rc;
+}
+
+int core_optimize(const struct state *s, const struct world *w, struct decisions *out)
+{
+    unsigned before = out->n;
+    struct advice advice;
+    struct decide d;
+    int rc = s->level >= GUESTS_LEVEL ? repair(s, w, out) : 0;
+
+    if (s->level < LOAD_LEVEL || rc != 0 || out->n > before) {
+        return rc;
+    }
+    power_advise(s, w, &advice);
+    if (advice.kind == ADVICE_SLEEP && s->opt.power_saving != OPTIMIZE_AUTO) {
+        advice.kind = ADVICE_NONE;
+    }
+    if (advice.kind == ADVICE_NONE && s->opt.balance == OPTIMIZE_AUTO) {
+        balance_advise(s, w, false, &advice);
+    }
+    decide_init(&d, s, w, out);
+    if (advice.kind != ADVICE_WAKE) { /* the next migration would distort the result of the last one */
+        balance_decide_result(&d);
+    }
+    if (advice.kind != ADVICE_NONE && out->n == before) {
+        emit(&d, &advice);
+    }
+    decide_fini(&d);
+    return d.rc;
+}

@@ -1,0 +1,274 @@
+/*
+ * power.c - when a node is put to sleep, and when one is woken (REQ-P7). op/sleep.c carries that out.
+ *
+ * The nodes that stay on must survive the loss of optimize_spare_nodes() with quorum, memory and CPU. A node
+ * is woken at a higher load than it is put to sleep at, so that it does not go back and forth.
+ */
+#include "core/load/optimize.h"
+
+#include "core/op/op.h"
+#include "core/placement/rating.h"
+
+#define WAKE_PERCENT                                                                                         \
+    90 /* of the CPUs that remain after those losses; the rest is for growth during a boot                   \
+        */
+#define SLEEP_PERCENT 80
+#define CALM_WINDOWS  6 /* without a wake-up or a newly joined node, before a node is put to sleep */
+
+struct supply {
+    uint64_t cpu, mib;
+};
+
+static uint64_t cpu_of(const struct state *s, const struct node *n)
+{
+    return (uint64_t)(n->cpus > s->opt.cpu_reserve ? n->cpus - s->opt.cpu_reserve : 0) * ONE_CPU;
+}
+
+/* The sum of a resource on these nodes, without the nodes that have the most of it and may be lost. */
+static uint64_t after_losses(const struct state *s, node_set nodes,
+                             uint64_t (*amount)(const struct state *s, const struct node *n))
+{
+    uint64_t sum = 0;
+
+    for (uint32_t k = optimize_spare_nodes(s); k > 0 && nodes != 0; k--) {
+        uint32_t most = node_set_first(nodes);
+
+        for (node_set left = nodes; left != 0; left &= left - 1) {
+            uint32_t id = node_set_first(left);
+
+            most = amount(s, &s->node[id]) > amount(s, &s->node[most]) ? id : most;
+        }
+        nodes &= ~NODE_BIT(most);
+    }
+    for (; nodes != 0; nodes &= nodes - 1) {
+        sum += amount(s, &s->node[node_set_first(nodes)]);
+    }
+    return sum;
+}
+
+/* What all VMs that should run need, and the hosts themselves. */
+static struct supply needed(const struct decide *d)
+{
+    struct supply need = {0, 0};
+
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        if (vm->claims != 0 || vm_comes_back(vm) || vm->op != 0) {
+            need.cpu += load_demand(d->w->loads, vm);
+            need.mib += vm->memory_mib + d->s->opt.vm_overhead_mib;
+        }
+    }
+    for (node_set left = d->open; left != 0; left &= left - 1) {
+        const struct node_load *n = load_of_node(d->w->loads, &d->s->opt, node_set_first(left));
+
+        need.cpu += n != NULL ? (uint64_t)n->other_cpu : 0;
+    }
+    return need;
+}
+
+/* What these nodes would lack after the losses, with at most `percent` of their CPUs in use; NULL: nothing.
+ */
+static const char *lacks(const struct state *s, struct supply need, node_set nodes, unsigned percent)
+{
+    return need.cpu * 100 > after_losses(s, nodes, cpu_of) * percent ? "CPU capacity"
+           : need.mib > after_losses(s, nodes, node_memory_mib)      ? "memory"
+                                                                     : NULL;
+}
+
+/* Sums ignore rules, volumes and the sizes of single VMs, so the failover is also played. */
+static bool survives(const struct decide *d, node_set without)
+{
+    const struct spare_case what = {.without = without, .enough = optimize_spare_nodes(d->s)};
+    struct spare sp;
+
+    return core_spare_if(d->s, d->w, &what, &sp) == 0 && (sp.vms == 0 || sp.nodes >= what.enough);
+}
+
+static node_set nodes_in(const struct state *s, enum node_sleep sleep)
+{
+    node_set set = 0;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        set |= s->node[id].id != 0 && s->node[id].sleep.state == sleep ? NODE_BIT(id) : 0;
+    }
+    return set;
+}
+
+/* ---- waking ---- */
+
+/* A VM is down, and the sleeping node may be the one that can take it. */
+static bool is_wanted_by_a_vm(const struct decide *d, uint32_t node)
+{
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        if (vm->claims == 0 && vm_comes_back(vm) && (place_possible(vm) & NODE_BIT(node)) != 0 &&
+            vm->memory_mib <= node_memory_mib(d->s, &d->s->node[node]) && starts_nowhere(d, vm)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Why the node is needed; empty: it is not. Nodes that are on their way count as present. */
+static void say_why_needed(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
+{
+    const struct state *s = d->s;
+    node_set coming = nodes_in(s, SLEEP_WAKING);
+    const char *what = NULL;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) { /* it has joined, and may still be mounting volumes */
+        const struct node *n = &s->node[id];
+        int64_t ms = d->w->loads->wall_ms - n->sleep.changed_ms;
+
+        coming |= n->id != 0 && n->sleep.state == SLEEP_AWAKE && n->mode == MODE_ACTIVE &&
+                          n->sleep.changed_ms != 0 && (d->w->present & NODE_BIT(id)) != 0 && ms >= 0 &&
+                          ms < load_interval_ms(&s->opt)
+                      ? NODE_BIT(id)
+                      : 0;
+    }
+    what = !sleep_keeps_quorum(s, coming, 0) ? "votes for quorum"
+                                             : lacks(s, needed(d), d->open | coming, WAKE_PERCENT);
+    what = what == NULL && coming == 0 && !survives(d, 0) ? "failover capacity" : what;
+    why[0] = '\0';
+    if (s->opt.power_saving == OPTIMIZE_OFF) {
+        text_format(why, TEXT_SIZE, "power saving was turned off");
+    } else if (what != NULL) {
+        text_format(why, TEXT_SIZE, "the running nodes lack the %s to survive the loss of %u node%s", what,
+                    optimize_spare_nodes(s), optimize_spare_nodes(s) == 1 ? "" : "s");
+    } else if (coming == 0 && is_wanted_by_a_vm(d, node)) {
+        text_format(why, TEXT_SIZE, "a VM is down, and no running node can take it");
+    }
+}
+
+/* ---- sleeping ---- */
+
+static const struct vm *vm_that_stays(const struct decide *d, uint32_t node)
+{
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+        bool runs = vm_claim(vm, node) != NULL;
+
+        if ((runs || vm->owner == node) && ((runs && !optimize_may_move(d, vm)) ||
+                                            (place_reachable(d, vm) & ~NODE_BIT(node) &
+                                             (runs ? optimize_no_worse(d, vm) : ~(node_set)0)) == 0)) {
+            return vm;
+        }
+    }
+    return NULL;
+}
+
+static bool may_sleep(const struct decide *d, struct supply need, const struct node *n, char why[TEXT_SIZE])
+{
+    const char *what = !sleep_keeps_quorum(d->s, 0, NODE_BIT(n->id))
+                           ? "votes for quorum"
+                           : lacks(d->s, need, d->open & ~NODE_BIT(n->id), SLEEP_PERCENT);
+    const struct vm *vm = what == NULL ? vm_that_stays(d, n->id) : NULL;
+
+    if (vm != NULL) {
+        text_format(why, TEXT_SIZE,
+                    "VM '%s' cannot be live-migrated off the node, is busy, or is exempt (balance=no)",
+                    vm->name);
+        return false;
+    }
+    what = what == NULL && !survives(d, NODE_BIT(n->id)) ? "failover capacity" : what;
+    if (what != NULL) {
+        text_format(why, TEXT_SIZE, "the other nodes would lack the %s to survive the loss of %u node%s",
+                    what, optimize_spare_nodes(d->s), optimize_spare_nodes(d->s) == 1 ? "" : "s");
+    }
+    return what == NULL;
+}
+
+bool power_may_sleep(const struct state *s, const struct world *w, const struct node *n, char why[TEXT_SIZE])
+{
+    struct decide d;
+    bool may;
+
+    decide_init(&d, s, w, NULL);
+    may = may_sleep(&d, needed(&d), n, why);
+    decide_fini(&d);
+    return may;
+}
+
+/* Every running node has been measured for long enough, and no VM waits. */
+static bool is_calm(const struct decide *d)
+{
+    const struct loads *l = d->w->loads;
+    uint64_t window = d->s->opt.balance_window_ms;
+
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = &d->s->node[id];
+        const struct node_load *load = load_of_node(l, &d->s->opt, id);
+        int64_t ms = l->wall_ms - n->sleep.changed_ms;
+
+        if (n->id != 0 && ((n->sleep.state != SLEEP_AWAKE && n->state != NODE_OFFLINE) ||
+                           (n->sleep.changed_ms != 0 && ms >= 0 &&
+                            (uint64_t)ms < window * (n->sleep.state == SLEEP_AWAKE ? CALM_WINDOWS : 1)))) {
+            return false;
+        }
+        if ((d->open & NODE_BIT(id)) != 0 &&
+            (load == NULL || l->now_ms - load->since_ms < CALM_WINDOWS * window ||
+             load->short_since_ms[SHORT_OF_CPU] != 0 || load->short_since_ms[SHORT_OF_MEMORY] != 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Tries the few nodes that have the least memory to migrate. The coordinator stays on. */
+static void advise_sleep(const struct decide *d, struct advice *out)
+{
+    const struct state *s = d->s;
+    struct supply need = needed(d);
+    node_set nodes = 0;
+    char why[TEXT_SIZE];
+
+    for (node_set left = d->open; left != 0; left &= left - 1) {
+        const struct node *n = &s->node[node_set_first(left)];
+
+        nodes |= n->sleep.verified && n->id != s->coordinator && sleep_can_wake(s, n) ? NODE_BIT(n->id) : 0;
+    }
+    for (unsigned tries = 0; tries < 3 && nodes != 0; tries++) {
+        uint32_t least = node_set_first(nodes);
+
+        for (node_set left = nodes; left != 0; left &= left - 1) {
+            least = s->used.mib[node_set_first(left)] <= s->used.mib[least] ? node_set_first(left) : least;
+        }
+        if (may_sleep(d, need, &s->node[least], why)) {
+            *out = (struct advice){.kind = ADVICE_SLEEP, .node = least};
+            text_format(
+                out->why, sizeof out->why,
+                "node '%s' is not needed: the cluster uses %.1f CPUs, and the other nodes have %.0f even "
+                "after losing %u of them",
+                s->node[least].name, (double)need.cpu / ONE_CPU,
+                (double)after_losses(s, d->open & ~NODE_BIT(least), cpu_of) / ONE_CPU,
+                optimize_spare_nodes(s));
+            return;
+        }
+        nodes &= ~NODE_BIT(least);
+    }
+}
+
+void power_advise(const struct state *s, const struct world *w, struct advice *out)
+{
+    node_set emptying = nodes_in(s, SLEEP_EMPTYING),
+             sleeping = emptying != 0 ? emptying : nodes_in(s, SLEEP_OFF);
+    struct decide d;
+
+    *out = (struct advice){.kind = ADVICE_NONE};
+    if (w->loads == NULL || s->disarm.index != 0 || (sleeping == 0 && s->opt.power_saving == OPTIMIZE_OFF)) {
+        return;
+    }
+    decide_init(&d, s, w, NULL);
+    /* A node that is still on is available soonest. */
+    if (sleeping != 0 && d.rc == 0) {
+        out->node = node_set_first(sleeping);
+        say_why_needed(&d, out->node, out->why);
+        out->kind = out->why[0] != '\0' ? ADVICE_WAKE : ADVICE_NONE;
+    }
+    if (out->kind == ADVICE_NONE && d.rc == 0 && optimize_waits(s) == NULL && is_calm(&d)) {
+        advise_sleep(&d, out);
+    }
+    decide_fini(&d);
+}

@@ -1,0 +1,66 @@
+#include "core/network/address.h"
+
+#include <string.h>
+
+bool address_is_listed(const char *list, const char *address)
+{
+    char item[SUBNET_ADDRESS + 1], canonical[SUBNET_ADDRESS];
+
+    while (*list != '\0' && address[0] != '\0') {
+        size_t len = strcspn(list, ",");
+
+        text_format(item, sizeof item, "%.*s", (int)len, list);
+        if (cluster_address_parse(item, canonical, NULL) == 0 && strcmp(canonical, address) == 0) {
+            return true;
+        }
+        list += len + (list[len] == ',');
+    }
+    return false;
+}
+
+static bool node_has(const struct state *s, const struct node *n, const char *address)
+{
+    bool has = address_is_listed(n->address, address);
+
+    for (unsigned i = 0; i < s->networks && !has; i++) {
+        has = address_is_listed(s->network[i]->address[n->id], address);
+    }
+    return has;
+}
+
+int address_change(struct apply *a, const char *address)
+{
+    if (strcmp(address, a->s->opt.address) == 0) {
+        return 0;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *n = state_node(a->s, id);
+
+        if (n != NULL && node_has(a->s, n, address)) {
+            (void)reject(a, RC_REFUSED, "%s is already an address of node '%s'", address, n->name);
+            advise(a, CLUSTER_ADDRESS_HINT);
+            return RC_REFUSED;
+        }
+    }
+    memset(&a->s->address, 0, sizeof a->s->address);
+    return 0;
+}
+
+int apply_cluster_address(struct apply *a)
+{
+    const char *address = event_get(a->e, "address");
+    struct state *s = a->s;
+
+    if (a->e->origin != s->coordinator || address == NULL || address[0] == '\0' ||
+        strcmp(address, s->opt.address) != 0) {
+        return reject(a, RC_REFUSED, "the report is outdated: the coordinator or the address has changed");
+    }
+    s->address.term = s->term;
+    text_copy(s->address.error, sizeof s->address.error, a->e->text != NULL ? a->e->text : "");
+    return 0;
+}
+
+const struct address_report *address_report(const struct state *s)
+{
+    return s->address.term != 0 && s->address.term == s->term ? &s->address : NULL;
+}

@@ -1,0 +1,187 @@
+/* apply.c - an operator's commands about networks, and where nodes say that they are in them. */
+#include "core/network/network.h"
+
+#include "common/subnet.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Where no other host can be: 127.0.0.0/8, ::1; and where an address means nothing without its interface. */
+static bool is_of_one_host(const struct subnet *net)
+{
+    return net->six ? (net->bytes[0] == 0xfe && (net->bytes[1] & 0xc0) == 0x80) ||
+                          (net->prefix == 128 && net->bytes[0] == 0 && net->bytes[15] <= 1)
+                    : net->bytes[0] == 127 || (net->bytes[0] == 169 && net->bytes[1] == 254);
+}
+
+static int check_subnet(struct apply *a, char text[SUBNET_SIZE])
+{
+    const char *given = event_get(a->e, "subnet");
+    struct subnet net;
+
+    if (given == NULL || !subnet_parse(given, &net) || net.prefix == 0) {
+        (void)reject(a, RC_USAGE, "'%.60s' is not a valid subnet", given != NULL ? given : "");
+        advise(a, "use CIDR notation, such as 10.9.0.0/24 or fd00:9::/64; to list a node's addresses: ip "
+                  "-brief address");
+        return RC_USAGE;
+    }
+    if (is_of_one_host(&net)) {
+        return reject(a, RC_USAGE,
+                      "subnet %.60s is a loopback or link-local range, which cannot be used between nodes",
+                      given);
+    }
+    subnet_text(&net, text);
+    for (unsigned i = 0; i < a->s->networks; i++) {
+        const struct network *other = a->s->network[i];
+
+        if (strcmp(other->subnet, text) == 0 && strcmp(other->name, a->e->subject) != 0) {
+            (void)reject(a, RC_REFUSED, "network '%s' already uses subnet %s", other->name, text);
+            advise(a, "give that network several roles instead, for example with --role migration,storage");
+            return RC_REFUSED;
+        }
+    }
+    return 0;
+}
+
+/* What only live migrations mind. */
+static int check_use(struct apply *a, uint32_t set, uint64_t limit)
+{
+    if (set == 0) {
+        (void)reject(a, RC_USAGE, "'%.100s' is not a valid list of network roles",
+                     event_get(a->e, "roles") != NULL ? event_get(a->e, "roles") : "");
+        advise(a, "valid roles: migration, storage, clients, heartbeat, management");
+        return RC_USAGE;
+    }
+    if ((set & ROLE_MIGRATION) == 0 && (limit != 0 || event_get_u64(a->e, "order", 0) != 0)) {
+        return reject(a, RC_USAGE, "--order and --limit apply only to networks with the migration role");
+    }
+    if (limit != 0 && limit < NETWORK_LIMIT_MIN) {
+        return reject(a, RC_USAGE, "the bandwidth limit must be at least 1 MiB/s");
+    }
+    return 0;
+}
+
+/* The network that the command names, which may be new. NULL: rejected. */
+static struct network *network_make(struct apply *a)
+{
+    struct network *n = state_network(a->s, a->e->subject);
+
+    if (n != NULL) {
+        return n;
+    }
+    if (a->e->subject[0] == '\0' || a->s->networks == NETWORKS_KEPT) {
+        (void)reject(a, RC_REFUSED,
+                     a->e->subject[0] == '\0' ? "a network needs a name"
+                                              : "the limit of %d networks is reached",
+                     NETWORKS_KEPT);
+        return NULL;
+    }
+    n = calloc(1, sizeof *n);
+    if (n != NULL) {
+        text_copy(n->name, sizeof n->name, a->e->subject);
+    }
+    if (n == NULL || state_add_network(a->s, n) != 0) {
+        free(n);
+        (void)reject(a, RC_NO_MEMORY, "out of memory");
+        return NULL;
+    }
+    return n;
+}
+
+static void forget_node(struct network *n, uint32_t node)
+{
+    n->told &= ~NODE_BIT(node);
+    n->up &= ~NODE_BIT(node);
+    memset(n->address[node], 0, sizeof n->address[node]);
+}
+
+int cmd_network_add(struct apply *a)
+{
+    uint64_t limit = event_get_u64(a->e, "limit", 0), order = event_get_u64(a->e, "order", 0);
+    uint32_t set = choices_parse(NETWORK_ROLES, event_get(a->e, "roles"));
+    char subnet[SUBNET_SIZE] = "";
+    struct network *n;
+
+    if (check_subnet(a, subnet) != 0 || check_use(a, set, limit) != 0) {
+        return a->out->rc;
+    }
+    if (order > NETWORK_ORDER_MAX) {
+        return reject(a, RC_USAGE,
+                      "--order must be a number up to %d; the network with the lowest number is used first",
+                      NETWORK_ORDER_MAX);
+    }
+    n = network_make(a);
+    if (n == NULL) {
+        return a->out->rc;
+    }
+    for (uint32_t id = 1; id <= NODES_MAX && strcmp(n->subnet, subnet) != 0; id++) {
+        forget_node(n, id); /* they say where they are in the new one */
+    }
+    fields_apply(&network_type, network_type.command, a->e, a->s->level, n);
+    text_copy(n->subnet, sizeof n->subnet, subnet); /* in its canonical form */
+    networks_respread(a->s);
+    return 0;
+}
+
+int cmd_network_remove(struct apply *a)
+{
+    struct network *n = state_network(a->s, a->e->subject);
+
+    if (n == NULL) {
+        (void)reject(a, RC_NOT_FOUND, "network '%s' does not exist", a->e->subject);
+        advise(a, "list the networks: clusterctl network list");
+        return RC_NOT_FOUND;
+    }
+    state_remove_network(a->s, n);
+    networks_respread(a->s);
+    return 0;
+}
+
+/* ---- what a node says ---- */
+
+/* "10.9.0.2", "10.9.0.2,down"; empty: it has no address there. */
+static void take_place(struct network *n, uint32_t node, const char *value)
+{
+    size_t len = strcspn(value, ",");
+    char address[SUBNET_ADDRESS] = "";
+    struct subnet net;
+
+    if (len < sizeof address) {
+        memcpy(address, value, len);
+    }
+    if (address[0] != '\0' && (!subnet_parse(n->subnet, &net) || !subnet_has_text(&net, address))) {
+        return; /* the network had another subnet then */
+    }
+    forget_node(n, node);
+    n->told |= NODE_BIT(node);
+    text_copy(n->address[node], sizeof n->address[node], address);
+    n->up |= address[0] != '\0' && value[len] == '\0' ? NODE_BIT(node) : 0;
+}
+
+int apply_node_networks(struct apply *a)
+{
+    const struct event *e = a->e;
+
+    if (e->node != e->origin || state_node(a->s, e->node) == NULL) {
+        return reject(
+            a, RC_REFUSED,
+            "a report about the addresses of node %u is ignored, because it did not come from that node",
+            e->node);
+    }
+    for (unsigned i = 0; i < e->kvs; i++) {
+        struct network *n = state_network(a->s, e->kv[i].key);
+
+        if (n != NULL) {
+            take_place(n, e->node, e->kv[i].value);
+        }
+    }
+    networks_respread(a->s);
+    return 0;
+}
+
+void networks_forget(struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->networks; i++) {
+        forget_node(s->network[i], node);
+    }
+}

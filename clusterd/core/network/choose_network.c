@@ -1,0 +1,205 @@
+/* choose_network.c - which network a live migration takes, and what it may take of it. */
+#include "core/network/network.h"
+
+#include <string.h>
+
+/* ---- who is under way ---- */
+
+static unsigned count(const struct state *s, const struct decisions *more, const char *network, node_set ends)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < s->jobs; i++) {
+        const struct job *j = &s->job[i];
+
+        n += strcmp(j->network, network) == 0 && ((NODE_BIT(j->node) | NODE_BIT(j->to)) & ends) != 0;
+    }
+    for (unsigned i = 0; more != NULL && i < more->n; i++) {
+        const struct event *e = &more->e[i];
+        const char *taken = e->kind == EV_JOB && e->num == JOB_MIGRATE ? event_get(e, "network") : NULL;
+
+        n += taken != NULL && strcmp(taken, network) == 0 &&
+             ((NODE_BIT(e->node) | NODE_BIT(e->to)) & ends) != 0;
+    }
+    return n;
+}
+
+/* ---- what it may take ---- */
+
+/* Whole MiB, at least one; 0: any. */
+static unsigned mib_of(uint64_t bytes)
+{
+    uint64_t mib = bytes / NETWORK_LIMIT_MIN;
+
+    return bytes == 0 ? 0 : mib == 0 ? 1 : mib < UINT32_MAX ? (unsigned)mib : UINT32_MAX;
+}
+
+unsigned network_own_limit(const struct state *s, const struct job *j)
+{
+    const struct op *o = state_op(s, j->op);
+
+    return o != NULL ? mib_of(o->limit) : 0;
+}
+
+/* All moves that are under way there share its limit alike. */
+static unsigned limit_in(const struct state *s, const struct job *j, const struct network *n)
+{
+    unsigned moves = count(s, NULL, n->name, ~(node_set)0) + (strcmp(j->network, n->name) != 0);
+    unsigned share = mib_of(n->limit / (moves > 0 ? moves : 1)), own = network_own_limit(s, j);
+
+    return own == 0 || (share != 0 && share < own) ? share : own;
+}
+
+void network_taken(struct state *s, uint64_t op, const char *network)
+{
+    struct op *o = state_op(s, op);
+
+    if (o != NULL) {
+        text_copy(o->network, sizeof o->network, network);
+    }
+}
+
+/* ---- the choice ---- */
+
+static bool is_up(const struct network *n, uint32_t node)
+{
+    return node != 0 && (n->up & NODE_BIT(node)) != 0;
+}
+
+unsigned network_ways(const struct state *s, const struct decisions *more, uint32_t from, uint32_t to,
+                      const struct network *way[NETWORKS_KEPT])
+{
+    node_set ends = (from != 0 ? NODE_BIT(from) : 0) | (to != 0 ? NODE_BIT(to) : 0);
+    unsigned load[NETWORKS_KEPT], n = 0;
+
+    for (unsigned i = 0; i < s->networks; i++) {
+        const struct network *net = s->network[i];
+        unsigned at = n, moves;
+
+        if ((net->roles & ROLE_MIGRATION) == 0 || !is_up(net, from) || !is_up(net, to)) {
+            continue;
+        }
+        moves = count(s, more, net->name, ends);
+        for (; at > 0 && (way[at - 1]->order > net->order ||
+                          (way[at - 1]->order == net->order && load[at - 1] > moves));
+             at--) {
+            way[at] = way[at - 1];
+            load[at] = load[at - 1];
+        }
+        way[at] = net;
+        load[at] = moves;
+        n++;
+    }
+    return n;
+}
+
+/* The one that comes first by its order and name; NULL: there is none for migrations. */
+static const struct network *first(const struct state *s)
+{
+    const struct network *best = NULL;
+
+    for (unsigned i = 0; i < s->networks; i++) {
+        const struct network *n = s->network[i];
+
+        if ((n->roles & ROLE_MIGRATION) != 0 && (best == NULL || n->order < best->order)) {
+            best = n;
+        }
+    }
+    return best;
+}
+
+/* Why the first one was passed over. */
+static void say_why(const struct decide *d, const struct network *n, uint32_t from, uint32_t to,
+                    char out[TEXT_SIZE])
+{
+    uint32_t node = is_up(n, from) ? to : from;
+
+    if (is_up(n, node)) {
+        text_format(out, TEXT_SIZE, "network '%s' is busy with other migrations", n->name);
+    } else if (n->address[node][0] == '\0') {
+        text_format(out, TEXT_SIZE, "node '%s' has no address on network '%s'", decide_node_name(d, node),
+                    n->name);
+    } else {
+        text_format(out, TEXT_SIZE, "network '%s' is down on node '%s'", n->name, decide_node_name(d, node));
+    }
+}
+
+void network_choose(struct decide *d, struct event *job)
+{
+    const struct network *way[NETWORKS_KEPT], *best = first(d->s);
+    unsigned ways = best != NULL ? network_ways(d->s, d->out, job->node, job->to, way) : 0;
+    size_t len = strlen(job->why);
+    char why[TEXT_SIZE];
+
+    if (best == NULL) {
+        return; /* as ever: by corosync's addresses */
+    }
+    if (ways > 0 && event_put(job, "network", way[0]->name) != 0) {
+        d->rc = RC_NO_MEMORY;
+    }
+    say_why(d, best, job->node, job->to, why);
+    if (ways == 0) {
+        text_format(job->why + len, sizeof job->why - len, "; using the corosync network because %s", why);
+    } else if (way[0] != best) {
+        text_format(job->why + len, sizeof job->why - len, "; using network '%s' because %s", way[0]->name,
+                    why);
+    } else {
+        text_format(job->why + len, sizeof job->why - len,
+                    "; using network '%s', the first available migration network", best->name);
+    }
+}
+
+/* The best network for the job if it began now, or its own if that is as good. */
+static const char *best_for(const struct state *s, const struct job *j, const char *own)
+{
+    const struct network *way[NETWORKS_KEPT];
+    node_set ends = NODE_BIT(j->node) | NODE_BIT(j->to);
+    unsigned n = network_ways(s, NULL, j->node, j->to, way);
+
+    for (unsigned i = 0; i < n && way[i]->order == way[0]->order; i++) {
+        if (strcmp(way[i]->name, own) == 0 &&
+            count(s, NULL, own, ends) <= count(s, NULL, way[0]->name, ends)) {
+            return own;
+        }
+    }
+    return n > 0 ? way[0]->name : "";
+}
+
+void networks_respread(struct state *s)
+{
+    /* The newest first, because it has the least to send again. */
+    for (unsigned i = s->level >= RESPREAD_LEVEL ? s->jobs : 0; i-- > 0;) {
+        struct job *j = &s->job[i];
+        char own[sizeof j->network];
+
+        if (j->kind == JOB_MIGRATE) {
+            memcpy(own, j->network, sizeof own);
+            memset(j->network, 0, sizeof j->network); /* so that it does not count itself */
+            text_copy(j->network, sizeof j->network, best_for(s, j, own));
+        }
+    }
+}
+
+static void list_way(const struct state *s, const struct job *j, const struct network *n, char *out,
+                     size_t size)
+{
+    size_t len = strlen(out);
+
+    text_format(out + len, size - len, "%s%s=%s/%u", len > 0 ? " " : "", n->name, n->address[j->to],
+                limit_in(s, j, n));
+}
+
+void network_list_ways(const struct state *s, const struct job *j, char *out, size_t size)
+{
+    const struct network *way[NETWORKS_KEPT];
+    unsigned n = network_ways(s, NULL, j->node, j->to, way);
+
+    out[0] = '\0';
+    for (unsigned pass = 0; pass < 2; pass++) {
+        for (unsigned i = 0; i < n; i++) {
+            if ((strcmp(way[i]->name, j->network) == 0) == (pass == 0)) {
+                list_way(s, j, way[i], out, size);
+            }
+        }
+    }
+}

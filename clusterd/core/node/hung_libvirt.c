@@ -1,0 +1,173 @@
+#include "core/node/hung_libvirt.h"
+
+#include "common/units.h"
+#include "core/exclusive/exclusive.h"
+#include "core/vm/images.h"
+#include "core/volume/lost_path.h"
+
+/* ---- the node's report, and the timer ---- */
+
+int apply_node_libvirt(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct node *n = state_node(a->s, e->node);
+
+    if (n == NULL || e->node != e->origin || e->num >= LIBVIRT_HEALTHS) {
+        return reject(a, RC_REFUSED,
+                      "a report about libvirtd on node %u is ignored, because it is invalid or came from "
+                      "another node",
+                      e->node);
+    }
+    if (n->libvirt.health != e->num) {
+        n->libvirt = (struct node_libvirt){.health = (uint32_t)e->num, .since = a->index};
+    }
+    text_copy(n->libvirt.text, sizeof n->libvirt.text, e->text);
+    return 0;
+}
+
+/* A node that is joining counts: if clusterd restarts while libvirtd hangs, the node never gets online. */
+static bool is_hung(const struct node *n)
+{
+    return n->libvirt.health == LIBVIRT_HUNG && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
+}
+
+static bool is_overdue(const struct state *s, const struct node *n)
+{
+    return is_hung(n) && s->opt.libvirt_fence_ms != 0 && n->libvirt.waited_ms >= s->opt.libvirt_fence_ms;
+}
+
+/* Differs for each hang, and starts the timer again when the option changes. */
+static uint64_t timer_key(const struct state *s, const struct node *n)
+{
+    return n->libvirt.since << 32 | s->opt.libvirt_fence_ms;
+}
+
+void libvirt_deadlines(const struct state *s, const struct node *n,
+                       void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+{
+    if (is_hung(n) && n->libvirt.waited_ms < s->opt.libvirt_fence_ms) {
+        cb(ctx, &(struct deadline){DL_LIBVIRT, n->id, timer_key(s, n), s->opt.libvirt_fence_ms});
+    }
+}
+
+int deadline_libvirt(struct apply *a, struct node *n)
+{
+    if (n == NULL || !is_hung(n) || a->e->index != timer_key(a->s, n)) {
+        return reject(a, RC_REFUSED,
+                      "the timer is obsolete, because libvirtd's state or libvirt_fence_ms has changed");
+    }
+    n->libvirt.waited_ms = a->s->opt.libvirt_fence_ms;
+    return 0;
+}
+
+/* ---- what prevents fencing ---- */
+
+/* N6: a common cause, such as a faulty update or hung storage, would take down one host after the other. */
+static bool others_respond(const struct state *s, const struct node *n, node_set silent, char why[TEXT_SIZE])
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *other = state_node(s, id);
+
+        if (other != NULL && other != n && other->state != NODE_OFFLINE &&
+            (other->libvirt.health != LIBVIRT_OK || (silent & NODE_BIT(id)) != 0)) {
+            text_format(why, TEXT_SIZE,
+                        "libvirt on node '%s' is not responding either, which suggests a common cause",
+                        other->name);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool helps_vms(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+{
+    bool restarts = false;
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if (vm_claim(vm, n->id) == NULL) {
+            continue;
+        }
+        if (vm_is_last_copy(s, vm, NULL)) {
+            text_format(why, TEXT_SIZE, "VM '%s' has the only copy of a deleted disk image", vm->name);
+            return false;
+        }
+        if (vm_lost_volume(s, vm, n->id) != NULL) {
+            text_format(why, TEXT_SIZE, "VM '%s' has lost its volume there, so storage_loss applies",
+                        vm->name);
+            return false;
+        }
+        restarts = restarts || vm_comes_back(vm);
+    }
+    text_format(why, TEXT_SIZE, "the node has no VM that would restart on another node");
+    return restarts;
+}
+
+static bool state_allows(const struct state *s, const struct node *n, node_set silent, char why[TEXT_SIZE])
+{
+    if (s->disarm.index != 0) {
+        text_format(why, TEXT_SIZE, "high availability is paused");
+        return false;
+    }
+    return others_respond(s, n, silent, why) && node_is_dispensable(s, n, why) && helps_vms(s, n, why);
+}
+
+bool libvirt_allows_fence(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+{
+    text_format(why, TEXT_SIZE, "libvirtd has not been hung for libvirt_fence_ms since its restart");
+    return is_overdue(s, n) && state_allows(s, n, 0, why);
+}
+
+/* An exclusive volume is available on no other node before the fence, so its VMs cannot be placed yet. */
+static bool needs_place(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    (void)node;
+    return vm_comes_back(vm) && vm_exclusive(s, vm) == NULL;
+}
+
+static bool is_possible(struct decide *d, const struct node *n, char why[TEXT_SIZE])
+{
+    return state_allows(d->s, n, d->w->blind, why) && members_suffice(d, n->id, why) &&
+           vms_fit_elsewhere(d, n->id, needs_place, true, why);
+}
+
+/* ---- the decision ---- */
+
+void decide_libvirt(struct decide *d, const struct node *n)
+{
+    char why[TEXT_SIZE];
+    struct event *e;
+
+    d->nodes_wait |= is_overdue(d->s, n); /* a change of any VM may allow the fence */
+    /* The report may be old, so the node's heartbeat must still say the same. */
+    if (!is_overdue(d->s, n) || (d->w->blind & NODE_BIT(n->id)) == 0 || !is_possible(d, n, why)) {
+        return;
+    }
+    e = decide_emit(d, EV_OP_BEGIN,
+                    "libvirtd on node '%s' has been hung for %s (libvirt_fence_ms) although it was "
+                    "restarted; the node is fenced so that its VMs restart on other nodes (N6)",
+                    n->name, duration_text(d->s->opt.libvirt_fence_ms).text);
+    if (e != NULL) {
+        e->num = OP_FENCE;
+        e->node = n->id;
+        d->rc = event_put(e, "cause", "libvirt");
+    }
+}
+
+void libvirt_outlook(const struct state *s, const struct world *w, const struct node *n, char out[TEXT_SIZE])
+{
+    char why[TEXT_SIZE];
+    struct decide d;
+
+    decide_init(&d, s, w, NULL);
+    if (s->opt.libvirt_fence_ms == 0) {
+        text_format(out, TEXT_SIZE, "the node is not fenced automatically (libvirt_fence_ms=0)");
+    } else if (!is_possible(&d, n, why)) {
+        text_format(out, TEXT_SIZE, "the node is not fenced: %.340s", why);
+    } else {
+        text_format(out, TEXT_SIZE, "the node will be fenced when this has lasted for %s (libvirt_fence_ms)",
+                    duration_text(s->opt.libvirt_fence_ms).text);
+    }
+    decide_fini(&d);
+}

@@ -1,0 +1,198 @@
+/*
+ * losses.c - what the losses of nodes say together. Half of the nodes at once are rather a switch that fails
+ * than so many dead hosts, and get time to come back. A node that is lost again and again gets no VMs while
+ * others can take them. Neither is a matter of safety: S3 waits for a fence however late it comes.
+ */
+#include "core/node/losses.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/units.h"
+
+#define AT_ONCE_MS 5000 /* corosync sees a switch fail by one change of its ring, or by a few */
+
+void losses_count(struct apply *a, struct node *n)
+{
+    if (a->s->level >= 6) {
+        memmove(&n->lost_ms[1], &n->lost_ms[0], sizeof n->lost_ms - sizeof n->lost_ms[0]);
+        n->lost_ms[0] = a->e->time_ms;
+    }
+}
+
+/* ---- half of them at once ---- */
+
+/* Those that are lost since the same seconds as n, itself included, and how many were there before that. One
+ * alone is never half: of two hosts the quorum's word decides at once. */
+static bool is_half(const struct state *s, const struct node *n, unsigned *lost, unsigned *of)
+{
+    *lost = *of = 0;
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *m = state_node(s, id);
+        bool there = m != NULL && m->state != NODE_OFFLINE && m->state != NODE_UNCLEAN;
+        bool with = m != NULL && m->state == NODE_UNCLEAN && m->lost_ms[0] != 0 &&
+                    llabs(m->lost_ms[0] - n->lost_ms[0]) <= AT_ONCE_MS;
+
+        *lost += with;
+        *of += with || there;
+    }
+    return n->lost_ms[0] != 0 && *lost >= 2 && 2 * *lost >= *of;
+}
+
+int apply_node_awaited(struct apply *a)
+{
+    struct node *n = state_node(a->s, a->e->node);
+
+    if (n == NULL || n->state != NODE_UNCLEAN || n->loss != a->e->id || n->patience != PATIENCE_NONE) {
+        return reject(a, RC_REFUSED,
+                      "node %u does not need a grace period to rejoin: it is no longer lost, or it has "
+                      "already been given one",
+                      a->e->node);
+    }
+    n->patience = PATIENCE_RUNS;
+    return 0;
+}
+
+/* L1: whose power is off need not be waited for. Its devices are asked once. */
+static void ask_the_power(struct decide *d, const struct node *n)
+{
+    struct event *e;
+
+    for (unsigned i = 0; i < d->s->ops; i++) {
+        const struct op *o = &d->s->op[i];
+
+        if (o->kind == OP_CONFIRM && o->node == n->id && o->id > n->loss) {
+            return;
+        }
+    }
+    e = decide_emit(d, EV_OP_BEGIN,
+                    "checking whether node '%s' is already powered off; if it is, its VMs can be recovered "
+                    "without waiting for it to rejoin (L1)",
+                    n->name);
+    if (e != NULL) {
+        e->num = OP_CONFIRM;
+        e->node = n->id;
+    }
+}
+
+/* Whether it begins to wait, or would if this was more than an explanation. */
+static bool begins(struct decide *d, const struct node *n)
+{
+    unsigned lost, of;
+    struct event *e;
+
+    if (n->patience != PATIENCE_NONE || !is_half(d->s, n, &lost, &of)) {
+        return false;
+    }
+    e = decide_emit(d, EV_NODE_AWAITED,
+                    "%u of %u nodes were lost simultaneously, so the network may have failed; node '%s' has "
+                    "%s to rejoin before it is fenced (outage_grace_ms)",
+                    lost, of, n->name, duration_text(d->s->opt.outage_grace_ms).text);
+    if (e != NULL) {
+        e->node = n->id;
+        e->id = n->loss;
+    }
+    return true;
+}
+
+bool losses_wait(struct decide *d, const struct node *n)
+{
+    if (d->s->level < 6 || d->s->opt.outage_grace_ms == 0 || n->fence_wanted || n->outcast ||
+        n->given_up != 0 || (n->patience != PATIENCE_RUNS && !begins(d, n))) {
+        return false;
+    }
+    decide_note(d, "at least half of the nodes were lost simultaneously, which may be a network failure; "
+                   "fencing of this node is delayed by outage_grace_ms so that it can rejoin");
+    if (n->patience == PATIENCE_RUNS) {
+        ask_the_power(d, n);
+    }
+    return true;
+}
+
+/* ---- one again and again ---- */
+
+unsigned losses_of(const struct state *s, const struct node *n)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < LOSSES_KEPT && n->lost_ms[i] != 0; i++) {
+        count += llabs(s->time_ms - n->lost_ms[i]) <= (int64_t)s->opt.unsteady_window_ms;
+    }
+    return count;
+}
+
+void losses_judge(struct decide *d, const struct node *n)
+{
+    const struct options *opt = &d->s->opt;
+    struct event *e;
+
+    if (n->unsteady || opt->unsteady_losses == 0 || losses_of(d->s, n) < opt->unsteady_losses) {
+        return;
+    }
+    e = decide_emit(d, EV_NODE_UNSTEADY,
+                    "node '%s' was lost %u time%s within %s; until it has been stable for that long, VMs go "
+                    "to other nodes if possible; to clear this now: clusterctl node resume %s",
+                    n->name, losses_of(d->s, n), losses_of(d->s, n) == 1 ? "" : "s",
+                    duration_text(opt->unsteady_window_ms).text, n->name);
+    if (e != NULL) {
+        e->node = n->id;
+    }
+}
+
+int apply_node_unsteady(struct apply *a)
+{
+    struct node *n = state_node(a->s, a->e->node);
+
+    if (n == NULL || n->unsteady || n->lost_ms[0] == 0) {
+        return reject(a, RC_REFUSED,
+                      "the request to mark node %u as unstable is obsolete: the node is already marked, or "
+                      "its failure count was reset",
+                      a->e->node);
+    }
+    n->unsteady = true;
+    return 0;
+}
+
+void losses_forget(struct node *n)
+{
+    memset(n->lost_ms, 0, sizeof n->lost_ms);
+    n->unsteady = false;
+}
+
+/* ---- their times ---- */
+
+void losses_deadlines(const struct state *s, const struct node *n,
+                      void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+{
+    int64_t gone = s->time_ms - n->lost_ms[0]; /* so that a new coordinator does not begin anew */
+    uint32_t ms = s->opt.unsteady_window_ms;
+
+    if (n->patience == PATIENCE_RUNS) {
+        cb(ctx, &(struct deadline){DL_OUTAGE, n->id, n->loss, s->opt.outage_grace_ms});
+    }
+    if (n->unsteady) {
+        ms = gone <= 0 ? ms : gone >= ms ? 1 : ms - (uint32_t)gone;
+        cb(ctx, &(struct deadline){DL_STEADY, n->id, (uint64_t)n->lost_ms[0], ms});
+    }
+}
+
+int deadline_outage(struct apply *a, struct node *n)
+{
+    if (n == NULL || n->patience != PATIENCE_RUNS || n->loss != a->e->index) {
+        return reject(a, RC_REFUSED,
+                      "the timer is obsolete, because fencing of the node is no longer being delayed");
+    }
+    n->patience = PATIENCE_OVER;
+    return 0;
+}
+
+int deadline_steady(struct apply *a, struct node *n)
+{
+    if (n == NULL || !n->unsteady || (uint64_t)n->lost_ms[0] != a->e->index) {
+        return reject(a, RC_REFUSED,
+                      "the timer to clear the node's unstable status is ignored, because the status was "
+                      "cleared or renewed after the timer started");
+    }
+    losses_forget(n);
+    return 0;
+}

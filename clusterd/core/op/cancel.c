@@ -1,0 +1,30 @@
+#include "core/op/cancel.h"
+
+#include "core/event.h"
+
+/* A guest may still shut down after its stop was interrupted. It then counts as stopped by its own choice,
+ * which is right only if an operator wanted it stopped. */
+static enum cancel_effect effect_on_stop(const struct op *o, const struct job *j)
+{
+    if ((j->flags & EVF_FORCE) != 0) {
+        return CANCEL_AWAITS_STEP;
+    }
+    return o != NULL && o->parent == 0 && !o->recovery && o->kind != OP_RESTART ? CANCEL_INTERRUPTS
+                                                                                : CANCEL_AWAITS_SHUTDOWN;
+}
+
+enum cancel_effect cancel_effect_on(const struct state *s, const struct job *j)
+{
+    if (j->kind == JOB_STOP) {
+        return effect_on_stop(state_op(s, j->op), j);
+    }
+    if (j->kind == JOB_RESTORE) {
+        const struct vm *vm = state_vm(s, j->subject);
+
+        return vm != NULL && vm->saved.tag != 0 ? CANCEL_INTERRUPTS : CANCEL_AWAITS_MEMORY;
+    }
+    return j->kind == JOB_START || j->kind == JOB_SAVE || j->kind == JOB_MIGRATE ||
+                   job_row(j->kind)->time == TIME_COPY
+               ? CANCEL_INTERRUPTS
+               : CANCEL_AWAITS_STEP;
+}

@@ -1,0 +1,183 @@
+#include "core/op/pace.h"
+
+#include <string.h>
+
+#define LANES_UNKNOWN 2           /* as migrations_per_node is without a choice */
+#define MEASURE_EVERY 10          /* packed migrations: the line may have become faster */
+#define SMALL_KIB     (16 * 1024) /* what sends less says nothing of the line */
+
+static void learn(uint32_t *average, uint64_t seen)
+{
+    uint64_t now = seen > UINT32_MAX ? UINT32_MAX : seen;
+
+    *average = (uint32_t)(*average == 0 ? now : (2 * (uint64_t)*average + now) / 3);
+}
+
+/* Of a line: what is less than half of it, or more than twice as much, is another line. */
+static void learn_rate(uint32_t *average, uint64_t seen)
+{
+    if (seen < *average / 2 || seen / 2 > *average) {
+        *average = 0;
+    }
+    learn(average, seen);
+}
+
+/* What stands behind "KEY=", from its first digit on; NULL: there is no such figure. */
+static const char *find(const char *said, const char *key)
+{
+    size_t len = strlen(key);
+
+    for (const char *at = said; at != NULL; at = strchr(at, ' '), at = at != NULL ? at + 1 : NULL) {
+        if (strncmp(at, key, len) == 0 && at[len] == '=' && at[len + 1] >= '0' && at[len + 1] <= '9') {
+            return at + len + 1;
+        }
+    }
+    return NULL;
+}
+
+/* In thousandths, for some are "12.5". */
+static uint64_t thousandths_at(const char *at)
+{
+    uint64_t n = 0, part = 1000;
+
+    for (; at != NULL && *at >= '0' && *at <= '9' && n < UINT64_MAX / 100000; at++) {
+        n = n * 10 + (uint64_t)(*at - '0') * 1000;
+    }
+    if (at != NULL && *at == '.') {
+        while (*++at >= '0' && *at <= '9' && part >= 10) {
+            part /= 10;
+            n += (uint64_t)(*at - '0') * part;
+        }
+    }
+    return n;
+}
+
+uint64_t pace_figure(const char *said, const char *key)
+{
+    return thousandths_at(find(said, key)) / 1000;
+}
+
+/* pace_figure() drops the last digits of more than 1.67 TiB. Below level 7, all nodes must still do that. */
+static uint64_t sent_kib(const char *said, unsigned level)
+{
+    const char *at = find(said, "bytes");
+    uint64_t bytes = 0;
+
+    if (level < 7) {
+        return pace_figure(said, "bytes") / 1024;
+    }
+    for (; at != NULL && *at >= '0' && *at <= '9' && bytes < UINT64_MAX / 100; at++) {
+        bytes = bytes * 10 + (uint64_t)(*at - '0');
+    }
+    return bytes / 1024;
+}
+
+/* "12.5" MiB/s in KiB/s. */
+static uint64_t figure_kib_s(const char *said, const char *key)
+{
+    uint64_t thousandths = thousandths_at(find(said, key));
+
+    return thousandths < UINT32_MAX ? thousandths * 1024 / 1000 : UINT32_MAX;
+}
+
+/* peak: what it has carried at most; 0: it was not seen, for all memory was packed. */
+static void learn_line(struct pace *n, uint64_t kib, uint64_t peak, uint64_t rate, unsigned others)
+{
+    n->unseen = peak != 0 ? 0 : n->unseen + 1;
+    if (kib < SMALL_KIB) {
+        return;
+    }
+    if (peak != 0) {
+        learn(&n->peak_kib_s, peak * (others + 1));
+    }
+    if (rate != 0) {
+        learn_rate(&n->line_kib_s, rate * (others + 1));
+    }
+    if (rate != 0 && others == 0) {
+        learn_rate(&n->one_kib_s, rate);
+    }
+}
+
+void pace_migrated(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms, unsigned others,
+                   unsigned level)
+{
+    uint64_t kib = sent_kib(said, level), rate = figure_kib_s(said, "rate_mib_s");
+    uint64_t dirty = figure_kib_s(said, "dirty_mib_s"), still = pace_figure(said, "downtime_ms");
+    uint64_t sent_ms = rate != 0 ? kib * 1000 / rate : 0, again = dirty * sent_ms / 1000;
+    uint64_t peak = figure_kib_s(said, "line_mib_s"), line;
+    bool packed = pace_figure(said, "packed") != 0;
+
+    if (still != 0) {
+        learn(&vm->still_ms, still);
+    }
+    if (kib == 0 || rate == 0) {
+        return;
+    }
+    if (packed) { /* as much as the line would have carried in that time */
+        line = n->line_kib_s != 0 ? n->line_kib_s : peak * (others + 1);
+        kib = line != 0 ? sent_ms * line / (others + 1) / 1000 : kib;
+        rate = line / (others + 1);
+    }
+    kib -= again < kib / 2 ? again : kib / 2; /* so much memory there is; the rest was sent again */
+    learn(&vm->kib, kib);
+    vm->dirty_kib_s =
+        (uint32_t)(dirty < UINT32_MAX ? dirty : UINT32_MAX); /* of this guest the newest counts */
+    learn(&n->kib, kib);
+    learn(&n->dirty_kib_s, dirty);
+    learn(&n->begin_ms, took_ms > sent_ms ? took_ms - sent_ms : 1);
+    learn_line(n, kib, peak, rate, others);
+}
+
+void pace_tried(struct pace *n, const char *said, unsigned others, unsigned level)
+{
+    uint64_t kib = sent_kib(said, level);
+
+    if (kib != 0 && pace_figure(said, "packed") == 0) {
+        learn_line(n, kib, figure_kib_s(said, "line_mib_s"), figure_kib_s(said, "rate_mib_s"), others);
+    }
+}
+
+void pace_saved(struct pace *n, struct vm_pace *vm, const char *said, unsigned level)
+{
+    uint64_t kib = sent_kib(said, level);
+    uint64_t ms =
+        pace_figure(said, "save_ms") + pace_figure(said, "fsync_ms") + pace_figure(said, "checksum_ms");
+
+    if (kib != 0 && ms != 0) {
+        learn(&n->save_kib_s, kib * 1000 / ms);
+        learn(&vm->kib, kib);
+    }
+}
+
+void pace_restored(struct pace *n, const struct vm_pace *vm, const char *said)
+{
+    uint64_t ms = pace_figure(said, "checksum_ms") + pace_figure(said, "restore_ms");
+
+    if (vm->kib != 0 && ms != 0) {
+        learn(&n->restore_kib_s, (uint64_t)vm->kib * 1000 / ms);
+    }
+}
+
+void pace_line(const struct pace *n, struct exit_line *l)
+{
+    l->kib_s = n->line_kib_s != 0 ? n->line_kib_s : n->one_kib_s != 0 ? n->one_kib_s : GUESS_KIB_S;
+    l->one_kib_s = n->one_kib_s;
+}
+
+uint32_t pace_known_line(const struct pace *n)
+{
+    return n->unseen % MEASURE_EVERY == MEASURE_EVERY - 1 ? 0 : n->peak_kib_s;
+}
+
+uint32_t pace_lanes(const struct pace *n)
+{
+    struct leaving typical = {.kib = n->kib, .dirty_kib_s = n->dirty_kib_s, .way = WAY_LIVE};
+    struct exit_line l = {.lanes = 1};
+
+    if (n->line_kib_s == 0) {
+        return LANES_UNKNOWN;
+    }
+    pace_line(n, &l);
+    typical.takes_ms[WAY_LIVE] = n->begin_ms;
+    return forecast_lanes(&typical, &l);
+}

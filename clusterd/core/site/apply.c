@@ -1,0 +1,245 @@
+/* apply.c - an operator's commands about other clusters, and how they get to know each other. */
+#include "core/site/site.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* "ADDRESS[:PORT],…", an IPv6 one with a port in brackets. */
+static bool addresses_ok(const char *text)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:-_[]";
+    bool begin = true;
+
+    if (strlen(text) >= SITE_ADDRESSES) {
+        return false;
+    }
+    for (; *text != '\0'; text++) {
+        if (*text == ',' || *text == '-' ? begin : strchr(letters, *text) == NULL) {
+            return false;
+        }
+        begin = *text == ',';
+    }
+    return !begin;
+}
+
+/* SHA-256 in hexadecimal digits. */
+static bool is_hash(const char *text)
+{
+    return text != NULL && strlen(text) == SITE_TEXT - 1 && text[strspn(text, "0123456789abcdef")] == '\0';
+}
+
+static struct site *the_site(struct apply *a)
+{
+    struct site *site = state_site(a->s, a->e->subject);
+
+    if (site == NULL) {
+        (void)reject(a, RC_NOT_FOUND, "site '%s' does not exist", a->e->subject);
+        advise(a, "list the sites: clusterctl site list");
+    }
+    return site;
+}
+
+/* The site that the command names, which may be new. NULL: rejected. */
+static struct site *site_make(struct apply *a)
+{
+    struct site *site = state_site(a->s, a->e->subject);
+
+    if (site != NULL) {
+        return site;
+    }
+    if (a->e->subject[0] == '\0' || a->s->sites == SITES_MAX) {
+        (void)reject(a, RC_REFUSED,
+                     a->e->subject[0] == '\0' ? "a site needs a name" : "the limit of %d sites is reached",
+                     SITES_MAX);
+        return NULL;
+    }
+    site = calloc(1, sizeof *site);
+    if (site != NULL) {
+        text_copy(site->name, sizeof site->name, a->e->subject);
+    }
+    if (site == NULL || state_add_site(a->s, site) != 0) {
+        free(site);
+        (void)reject(a, RC_NO_MEMORY, "out of memory");
+        return NULL;
+    }
+    return site;
+}
+
+/*
+ * The authority that the command names for the site that has this name (NULL: a new one) is that site's, and
+ * no other's. NULL: it names none, which will do for a site that is known, or is to show it later.
+ */
+static int check_peer(struct apply *a, const struct site *known, const char *peer)
+{
+    if (peer == NULL) {
+        return 0;
+    }
+    if (!is_hash(peer)) {
+        return reject(
+            a, RC_USAGE,
+            "the site's CA fingerprint must be the SHA-256 hash of its CA certificate (64 hex digits)");
+    }
+    if (known != NULL && known->peer[0] != '\0' && strcmp(known->peer, peer) != 0) {
+        (void)reject(a, RC_REFUSED,
+                     "site '%s' is registered with a different certificate authority (CA), so this is not "
+                     "the same cluster",
+                     known->name);
+        advise(a, "if that cluster was reinstalled, remove its old entry first: clusterctl site remove %s",
+               known->name);
+        return RC_REFUSED;
+    }
+    for (unsigned i = 0; i < a->s->sites; i++) {
+        if (a->s->site[i] != known && strcmp(a->s->site[i]->peer, peer) == 0) {
+            return reject(a, RC_REFUSED, "this certificate authority (CA) already belongs to site '%s'",
+                          a->s->site[i]->name);
+        }
+    }
+    return 0;
+}
+
+static void take_peer(struct site *site, const char *peer)
+{
+    if (peer != NULL) {
+        text_copy(site->peer, sizeof site->peer, peer);
+    }
+}
+
+static bool is_known(const struct site *site)
+{
+    return site != NULL && site->peer[0] != '\0';
+}
+
+static void take_proofs(struct site *site, uint32_t received, uint32_t unproven, int64_t proven_ms,
+                        const char *text)
+{
+    site->received = received;
+    site->unproven = unproven;
+    site->proven_ms = proven_ms;
+    text_copy(site->unproven_text, sizeof site->unproven_text, text);
+}
+
+int cmd_site_accept(struct apply *a)
+{
+    const char *volume = event_get(a->e, "volume"), *hash = event_get(a->e, "param.hash");
+    const char *peer = event_get(a->e, "peer");
+    const struct volume *v = volume != NULL ? state_volume(a->s, volume) : NULL;
+    struct site *site = state_site(a->s, a->e->subject);
+
+    if (v == NULL || v->removing) {
+        (void)reject(a, RC_NOT_FOUND, "volume '%.63s' does not exist or is being removed",
+                     volume ? volume : "");
+        advise(a, "list the volumes: clusterctl volume list");
+        return a->out->rc;
+    }
+    if (check_has_files(a, v) != 0 || check_shared(a, v) != 0) {
+        return a->out->rc;
+    }
+    if (peer == NULL && !is_known(site) && !is_hash(hash)) {
+        return reject(a, RC_USAGE,
+                      "site '%s' is not paired with this cluster yet, so a pairing key is required",
+                      a->e->subject);
+    }
+    if (check_peer(a, site, peer) != 0 || (site = site_make(a)) == NULL) {
+        return a->out->rc;
+    }
+    take_peer(site, peer);
+    fields_apply(&site_type, "site accept", a->e, a->s->level, site);
+    text_copy(site->secret_hash, sizeof site->secret_hash, is_known(site) ? "" : hash);
+    if (!site->prove) {
+        take_proofs(site, 0, 0, 0, "");
+    }
+    return 0;
+}
+
+int cmd_site_add(struct apply *a)
+{
+    const char *addresses = event_get(a->e, "addresses"), *peer = event_get(a->e, "peer");
+    const char *secret = event_get(a->e, "param.secret");
+    struct site *site = state_site(a->s, a->e->subject);
+
+    if (addresses == NULL || !addresses_ok(addresses)) {
+        return reject(a, RC_USAGE, "'%.200s' is not a valid address list; use ADDRESS[:PORT],…",
+                      addresses ? addresses : "");
+    }
+    if ((peer == NULL && !is_known(site)) || (secret != NULL && strlen(secret) >= SITE_TEXT)) {
+        (void)reject(a, RC_USAGE,
+                     "the pairing key (--key) is missing or invalid; use the key that site '%s' generated "
+                     "for this cluster",
+                     a->e->subject);
+        advise(a, "to get the key, run this at that site: clusterctl site accept NAME --volume VOLUME");
+        return RC_USAGE;
+    }
+    if (check_peer(a, site, peer) != 0 || (site = site_make(a)) == NULL) {
+        return a->out->rc;
+    }
+    take_peer(site, peer);
+    fields_apply(&site_type, "site add", a->e, a->s->level, site);
+    if (secret != NULL) {
+        text_copy(site->secret, sizeof site->secret, secret);
+    }
+    return 0;
+}
+
+int cmd_site_remove(struct apply *a)
+{
+    struct site *site = the_site(a);
+
+    if (site == NULL) {
+        return a->out->rc;
+    }
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        const struct vm *vm = a->s->vm[i];
+
+        if (vm->replica != NULL && strcmp(vm->replica->site, site->name) == 0) {
+            (void)reject(a, RC_REFUSED, "VM '%s' is still replicated to site '%s'", vm->name, site->name);
+            advise(a,
+                   "list all replicas (clusterctl replica list), and remove each one for this site: "
+                   "clusterctl replica remove %s",
+                   vm->name);
+            return RC_REFUSED;
+        }
+    }
+    state_remove_site(a->s, site);
+    return 0;
+}
+
+int cmd_site_pair(struct apply *a)
+{
+    struct site *site = the_site(a);
+    const char *peer = event_get(a->e, "peer");
+
+    if (site == NULL || check_peer(a, site, peer ? peer : "") != 0) {
+        return a->out->rc;
+    }
+    take_peer(site, peer);
+    text_copy(site->secret, sizeof site->secret, "");
+    text_copy(site->secret_hash, sizeof site->secret_hash, "");
+    return 0;
+}
+
+int cmd_site_report(struct apply *a)
+{
+    struct site *site = the_site(a);
+
+    if (site == NULL) {
+        return a->out->rc;
+    }
+    if (!site->prove) {
+        return reject(a, RC_REFUSED,
+                      "daily boot tests (--prove) are not enabled for the replicas of site '%s'", site->name);
+    }
+    take_proofs(site, (uint32_t)event_get_u64(a->e, "replicas", 0),
+                (uint32_t)event_get_u64(a->e, "unproven", 0), (int64_t)event_get_u64(a->e, "proven", 0),
+                a->e->text);
+    return 0;
+}
+
+const struct site *site_on_volume(const struct state *s, const char *volume)
+{
+    for (unsigned i = 0; i < s->sites; i++) {
+        if (strcmp(s->site[i]->volume, volume) == 0) {
+            return s->site[i];
+        }
+    }
+    return NULL;
+}

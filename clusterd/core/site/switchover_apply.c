@@ -1,0 +1,90 @@
+/* switchover_apply.c - a VM goes to the site that has its replica, because somebody there wants it (H1). */
+#include "core/op/op.h"
+#include "core/site/site.h"
+
+#include <string.h>
+
+bool vm_goes_to_site(const struct vm *vm)
+{
+    return vm->replica != NULL && vm->replica->wish != 0 && vm->replica->asked != 0;
+}
+
+bool vm_goes_live(const struct state *s, const struct vm *vm)
+{
+    const struct op *o = state_op(s, vm->op);
+
+    return vm_goes_to_site(vm) && o != NULL && o->kind == OP_SAVE && (o->flags & EVF_WARM) != 0;
+}
+
+static int check(struct apply *a, const struct vm *vm, const struct vm_replica *r)
+{
+    const char *site = event_get(a->e, "site");
+
+    if (site == NULL || strcmp(site, r->site) != 0 || a->e->id == 0) {
+        return reject(a, RC_REFUSED, "VM '%s' can fail over only to its replica site '%s'", vm->name,
+                      r->site);
+    }
+    if (r->taken_over || vm->abroad != ABROAD_NO) {
+        return reject(a, RC_REFUSED,
+                      "VM '%s' may no longer be here: its replica site has taken it over, or it is being "
+                      "moved into or out of the cluster",
+                      vm->name);
+    }
+    if (r->paused) {
+        (void)reject(a, RC_REFUSED, "replication of VM '%s' is paused", vm->name);
+        advise(a, "run this at the primary site: clusterctl replica resume %s", vm->name);
+        return RC_REFUSED;
+    }
+    if (vm->saved.tag != 0) {
+        (void)reject(a, RC_REFUSED, "VM '%s' has a saved state, which would be lost", vm->name);
+        advise(a,
+               "at the primary site, restore the VM (clusterctl vm start %s) or discard its saved state: "
+               "clusterctl vm stop --force %s",
+               vm->name, vm->name);
+        return RC_REFUSED;
+    }
+    return 0;
+}
+
+int cmd_replica_give(struct apply *a)
+{
+    struct vm *vm;
+    struct vm_replica *r = the_replica(a, &vm);
+    bool runs;
+
+    if (r == NULL || check(a, vm, r) != 0) {
+        return a->out->rc;
+    }
+    if (vm_goes_to_site(
+            vm)) { /* what was called off is wanted again, before anybody here has heard of that */
+        r->asked = r->wish != a->e->id ? a->index : r->asked;
+        r->wish = a->e->id;
+        return 0;
+    }
+    runs = vm->wanted == WANT_RUNNING || vm->claims != 0;
+    /* With EVF_SAVE its memory goes along: then it is saved. */
+    if (runs ? op_row(OP_STOP)->driver->begin(a) != 0 : vm_not_busy(a, vm) != 0) {
+        return a->out->rc;
+    }
+    /* From here on it may be there: whatever it writes before its end is sent, and it writes nothing after.
+     */
+    r->ran = runs;
+    r->wish = a->e->id;
+    r->asked = a->index;
+    return 0;
+}
+
+int replica_take_back(struct apply *a, struct vm *vm)
+{
+    struct vm_replica *r = vm->replica;
+
+    if (vm_not_busy(a, vm) != 0 || (r->ran && vm->claims == 0 && vm_start(a, vm, 0) != 0)) {
+        return a->out->rc;
+    }
+    if (r->ran) {
+        vm_should_run(vm); /* also one whose stop has failed */
+    }
+    r->wish = 0;
+    r->ran = false;
+    return 0;
+}

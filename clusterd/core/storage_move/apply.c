@@ -1,0 +1,323 @@
+/* apply.c - what facts say of a VM's files that move (D2, D3). */
+#include "core/storage_move/copy.h"
+#include "core/op/op.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/net_disk.h"
+
+/* Its definition has that path, or one below it. A TPM's folder stands only in the XML. */
+static bool names_it(const struct vm *vm, const char *path)
+{
+    size_t n = strlen(path);
+
+    if (copy_names(vm->disk, vm->disks, path)) {
+        return true;
+    }
+    for (const char *at = vm->xml; n > 0 && at != NULL && (at = strstr(at, path)) != NULL; at += n) {
+        if (at[n] == '/') {
+            return true;
+        }
+    }
+    return false;
+}
+
+void copy_follow(struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        (void)copy_forget_target(vm, vm->disk[i]); /* D12: it holds the VM's real data from now on */
+    }
+    for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
+        struct vm_copied *f = &vm->copy->file[i];
+
+        if (f->is == COPIED_WASTE) {
+            continue;
+        }
+        if (f->to[0] != '\0' && names_it(vm, f->to)) {
+            f->is = COPIED;
+        } else if (f->is == COPIED && names_it(vm, f->from)) {
+            f->is = COPIED_NOT;
+        }
+    }
+}
+
+void copy_tidy(const struct state *s, struct vm *vm)
+{
+    struct vm_copy *c = vm->copy;
+    unsigned kept = 0;
+
+    if (c == NULL || c->unsettled || vm->job != 0) {
+        return;
+    }
+    for (unsigned i = 0; i < c->files; i++) {
+        const struct vm_copied *f = &c->file[i];
+        const char *waste = f->is == COPIED_NOT          ? (c->begun ? f->to : NULL)
+                            : f->is == COPIED && c->keep ? NULL
+                                                         : f->from;
+        /* D12: no other VM gets a target that a lost agent may still write to. */
+        bool reserved = f->is == COPIED_NOT && c->agent_on != 0 && disk_is_named_target(f->to);
+
+        if (f->is == COPIED_LATER || reserved || (waste != NULL && copy_is_waste(s, waste))) {
+            c->file[kept++] = *f;
+        }
+    }
+    c->files = kept;
+    if (kept == 0 && c->agent_on == 0) {
+        copy_free(c);
+        vm->copy = NULL;
+    }
+}
+
+void copy_release_targets(const struct state *s, struct vm *vm)
+{
+    for (unsigned i = 0; vm->op == 0 && vm->copy != NULL && i < vm->copy->files; i++) {
+        if (disk_is_named_target(vm->copy->file[i].to)) {
+            copy_tidy(s, vm);
+            return;
+        }
+    }
+}
+
+void copy_gone(struct vm *vm)
+{
+    if (vm->copy != NULL) {
+        vm->copy->unsettled = false;
+    }
+}
+
+void copy_node_down(struct vm *vm, uint32_t node)
+{
+    if (vm->copy != NULL && vm->copy->agent_on == node) {
+        vm->copy->agent_on = 0;
+    }
+}
+
+void copy_heard(struct apply *a, const struct node *n)
+{
+    unsigned count;
+    struct vm *const *timed = state_subset(a->s, VMS_TIMED, &count);
+
+    for (unsigned i = 0; i < count; i++) {
+        struct vm *vm = timed[i];
+        const char *how;
+
+        if (vm->copy == NULL || vm->copy->agent_on != n->id || vm->job != 0 || a->e->index < vm->changed) {
+            continue;
+        }
+        how = event_get(a->e, vm->uuid);
+        if (how == NULL || strcmp(how, obs_key(OBS_UNKNOWN)) != 0) {
+            state_touch(a->s, vm);
+            vm->copy->agent_on = 0;
+        }
+    }
+}
+
+void copy_begins(struct apply *a, struct vm *vm, enum job_kind kind)
+{
+    struct vm_copy *c = vm->copy;
+
+    if (c == NULL) {
+        return;
+    }
+    c->begun = c->begun || kind == JOB_MIRROR || kind == JOB_COPY || kind == JOB_MAKE_DISKS;
+    if (kind == JOB_MIRROR) {
+        c->unsettled = true; /* D2: until its end says which files the VM has */
+    } else if (kind == JOB_DELETE || kind == JOB_COPY || kind == JOB_MAKE_DISKS) {
+        c->agent_on = a->e->node;
+    }
+}
+
+/* ---- results ---- */
+
+/* The number after the key, such as " ms="; 0: there is none. */
+static uint64_t figure(const char *said, const char *key)
+{
+    const char *at = strstr(said, key);
+    uint64_t n = 0;
+
+    for (at = at != NULL ? at + strlen(key) : ""; *at >= '0' && *at <= '9' && n < UINT64_MAX / 16; at++) {
+        n = n * 10 + (uint64_t)(*at - '0');
+    }
+    return n;
+}
+
+/* How fast it was, for those who ask how long the next one will take. */
+static void note_rate(struct apply *a, const struct vm_copy *c)
+{
+    const char *said = event_get(a->e, "copied");
+    uint64_t bytes = said != NULL ? figure(said, "bytes=") : 0, ms = said != NULL ? figure(said, " ms=") : 0;
+    const struct volume *v = c->files > 0 ? vm_volume(a->s, c->file[0].to) : NULL;
+
+    if (v != NULL && ms > 0 && bytes / ms < UINT64_MAX / 1000) {
+        state_volume(a->s, v->name)->copy_rate = bytes >= ms ? bytes / ms * 1000 : 0;
+    }
+}
+
+/* What no definition names: the folder of its firmware, and its saved state. */
+static void others_moved(struct apply *a, struct vm *vm, enum job_kind kind)
+{
+    const char *stays = event_get(a->e, "stays");
+
+    for (unsigned i = 0; i < vm->copy->files; i++) {
+        struct vm_copied *f = &vm->copy->file[i];
+
+        if (kind != JOB_COPY && f->is == COPIED_NOT) {
+            if (names_it(vm, f->from) || (stays != NULL && strcmp(stays, f->from) == 0)) {
+                f->is = COPIED_LATER; /* D4: QEMU has it open */
+            } else { /* what lay below a disk is in its copy; the folder of its firmware had nothing in use */
+                f->is = COPIED;
+            }
+        } else if (kind == JOB_COPY && f->is != COPIED_WASTE) {
+            if (vm->saved.path[0] != '\0' && strcmp(vm->saved.path, f->from) == 0) {
+                text_copy(vm->saved.path, sizeof vm->saved.path, f->to);
+            }
+            f->is = COPIED;
+        }
+    }
+}
+
+/* None of the VM's disks still has a file that was to move. */
+static bool disks_moved(const struct vm *vm)
+{
+    for (unsigned i = 0; i < vm->copy->files; i++) {
+        if (vm->copy->file[i].is == COPIED_NOT && disks_have(vm->disk, vm->disks, vm->copy->file[i].from)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* D2, C6: the agent reports the definition after it has copied everything. The saved state must follow now:
+ * the old one names the old disks, and the job may still fail or its result be lost. */
+void copy_committed(struct apply *a, struct vm *vm)
+{
+    const struct job *j = state_job(a->s, vm->job);
+
+    if (a->s->level >= 7 && j != NULL && j->kind == JOB_COPY && vm->copy != NULL && disks_moved(vm)) {
+        others_moved(a, vm, JOB_COPY);
+    }
+}
+
+/* D2: the definition that the agent has told is the VM's now. */
+static bool is_committed(const struct apply *a, const struct vm *vm)
+{
+    const char *said = event_get(a->e, "definition");
+    char hash[33];
+
+    hash_hex(vm->xml_hash, hash);
+    return said != NULL && strcmp(said, hash) == 0;
+}
+
+static bool is_settled(const struct apply *a, const struct vm *vm)
+{
+    const char *settled = event_get(a->e, "settled");
+
+    return settled != NULL && strcmp(settled, "yes") == 0 && is_committed(a, vm);
+}
+
+static void note_failure(struct apply *a, struct vm *vm, const struct job *j, const char *why)
+{
+    struct op *o = state_op(a->s, vm->op);
+    char text[TEXT_SIZE];
+
+    text_format(text, sizeof text, "%s on node '%s': %s", job_error_name(a->s, j), a->s->node[j->node].name,
+                why);
+    if (j->op != 0 && (j->kind == JOB_MIRROR || j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS)) {
+        if (o != NULL && o->id == j->op) {
+            o->tries++;
+            text_copy(o->error, sizeof o->error, text);
+        }
+        return;
+    }
+    vm->copy->tries++;
+    vm->copy->wait = true;
+    text_copy(vm->copy->error, sizeof vm->copy->error, text);
+}
+
+/* D3: what was to go is gone. */
+static void forget_waste(struct vm_copy *c)
+{
+    for (unsigned i = 0; i < c->files; i++) {
+        if (c->file[i].is != COPIED_LATER) {
+            c->file[i] = (struct vm_copied){.is = COPIED_WASTE};
+        }
+    }
+}
+
+static void disks_made(struct state *s, const struct vm *vm, const struct job *j)
+{
+    struct op *o = state_op(s, vm->op);
+
+    if (o != NULL && o->id == j->op) {
+        o->phase |= STORAGE_MADE;
+    }
+}
+
+/* D3: the agent was killed, and its child may still create files. The node's next inventory tells. */
+static bool may_go_on(const struct apply *a)
+{
+    return a->s->level >= 7 && a->e->num != 0 && a->e->obs == OBS_UNKNOWN;
+}
+
+bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
+{
+    struct vm_copy *c = vm->copy;
+    const char *begun = event_get(a->e, "begun"), *why = NULL;
+
+    if (c != NULL && j->kind == JOB_MIGRATE && (j->flags & EVF_FOLLOWS) != 0 && a->e->num == 0) {
+        /* D2, D4: it stands paused there, with other files of its firmware. */
+        c->unsettled = vm->claims != 0 && !is_committed(a, vm);
+    }
+    if (j->kind != JOB_MIRROR && j->kind != JOB_SETTLE && j->kind != JOB_COPY && j->kind != JOB_DELETE &&
+        j->kind != JOB_MAKE_DISKS) {
+        return false;
+    }
+    if (c == NULL) {
+        return true;
+    }
+    if (a->e->num != 0) {
+        why = a->e->text ? a->e->text : NO_REASON(a->s);
+    }
+    if (j->kind == JOB_MIRROR || j->kind == JOB_SETTLE) {
+        bool untouched = j->kind == JOB_MIRROR && why != NULL && begun != NULL && strcmp(begun, "no") == 0;
+
+        c->unsettled = vm->claims != 0 && !untouched && !is_settled(a, vm);
+        if (why == NULL && c->unsettled && j->kind == JOB_SETTLE) {
+            why = WORDING(
+                a->s, "the VM's definition could not be updated with the disk paths that the running VM uses",
+                "the definition that it has there could not be committed");
+        }
+    }
+    if (j->kind == JOB_DELETE || ((j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) && !may_go_on(a))) {
+        c->agent_on = 0;
+    }
+    if (j->kind == JOB_DELETE) {
+        away_has_deleted(a, vm);
+    }
+    if (why == NULL && j->kind == JOB_COPY && !disks_moved(vm)) { /* nor does its saved state follow then */
+        why = WORDING(a->s, "the VM's definition was not updated to use the copied disks",
+                      "the definition that names the copies was not committed");
+    }
+    if (why != NULL) {
+        note_failure(a, vm, j, why);
+        return true;
+    }
+    c->tries = 0;
+    c->error[0] = '\0';
+    if (j->kind == JOB_MAKE_DISKS) {
+        disks_made(a->s, vm, j);
+        copy_remember_targets(a, vm);
+        return true;
+    }
+    if (j->kind == JOB_COPY || (j->kind != JOB_DELETE && !c->unsettled && disks_moved(vm))) {
+        note_rate(a, c);
+        others_moved(a, vm, j->kind);
+    } else if (j->kind == JOB_DELETE) {
+        forget_waste(c);
+    }
+    if (vm->op == 0 || j->kind == JOB_DELETE) {
+        copy_tidy(a->s, vm);
+    }
+    return true;
+}

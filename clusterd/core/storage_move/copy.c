@@ -1,0 +1,210 @@
+#include "core/storage_move/copy.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/net_disk.h"
+#include "core/state_edit.h"
+#include "core/volume/storage_driver.h"
+
+/* How long the name is without the ".m4-123" or ".m4-123-5" at its end that an earlier move has put there. */
+static size_t without_tag(const char *name, size_t len)
+{
+    size_t n = len;
+
+    while (n > 0 && strchr("0123456789-", name[n - 1]) != NULL) {
+        n--;
+    }
+    return n < len && n > 2 && name[n - 1] == 'm' && name[n - 2] == '.' ? n - 2 : len;
+}
+
+void copy_tag(uint64_t term, uint64_t index, unsigned again, char out[COPY_TAG_SIZE])
+{
+    int n = snprintf(out, COPY_TAG_SIZE, "%llu-%llu", (unsigned long long)term, (unsigned long long)index);
+
+    if (again > 0) {
+        (void)snprintf(out + n, COPY_TAG_SIZE - (size_t)n, "-%u", again);
+    }
+}
+
+bool copy_name(const char *from, const char *volume, const char *to_volume, const char *tag,
+               char out[PATH_SIZE])
+{
+    const char *inner = path_is_below(from, volume) ? from + strlen(volume) : strrchr(from, '/');
+    const char *name = strrchr(inner, '/') + 1, *dot = strrchr(name, '.');
+    size_t stem = without_tag(name, dot != NULL && dot > name ? (size_t)(dot - name) : strlen(name));
+    int n;
+
+    if (dot != NULL && without_tag(name, strlen(name)) <= stem) {
+        dot = NULL; /* the tag itself: the name had no extension */
+    }
+    memset(out, 0, PATH_SIZE);
+    n = snprintf(out, PATH_SIZE, "%s%.*s.m%s%s", to_volume, (int)(name - inner + (ptrdiff_t)stem), inner, tag,
+                 dot != NULL && dot > name ? dot : "");
+    return n > 0 && n < PATH_SIZE;
+}
+
+bool copy_folder(const struct vm *vm, const char *volume, char out[PATH_SIZE])
+{
+    int n;
+
+    memset(out, 0, PATH_SIZE);
+    n = snprintf(out, PATH_SIZE, "%s/firmware/%s-%s", volume, vm->name, vm->uuid);
+    return n > 0 && n < PATH_SIZE;
+}
+
+static void put_line(struct buf *b, const char *path)
+{
+    if (b != NULL) {
+        buf_raw(b, path, strlen(path));
+        buf_u8(b, '\n');
+    }
+}
+
+void copy_list(const struct vm_copy *c, enum job_kind kind, struct buf *b)
+{
+    for (unsigned i = 0; i < c->files; i++) {
+        if (c->file[i].is == COPIED_NOT ||
+            (c->file[i].is == COPIED_LATER && kind != JOB_MIRROR && kind != JOB_MAKE_DISKS) ||
+            (c->file[i].is == COPIED && kind == JOB_SETTLE)) {
+            put_line(b, c->file[i].from);
+            put_line(b, c->file[i].to);
+        }
+    }
+}
+
+static bool has(const struct vm_copy *c, enum copied is)
+{
+    for (unsigned i = 0; i < c->files; i++) {
+        if (c->file[i].is == is) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool copy_is_done(const struct vm_copy *c)
+{
+    return !has(c, COPIED_NOT);
+}
+
+bool copy_has_later(const struct vm_copy *c)
+{
+    return has(c, COPIED_LATER);
+}
+
+const struct vm *copy_shared_with(const struct state *s, const struct vm *vm, const char *path)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (s->vm[i] != vm && disks_have(s->vm[i]->disk, s->vm[i]->disks, path)) {
+            return s->vm[i];
+        }
+    }
+    return NULL;
+}
+
+bool copy_names(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
+{
+    for (unsigned i = 0; i < disks; i++) {
+        if (strcmp(disk[i], path) == 0 || path_is_below(disk[i], path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool copy_is_named(const struct state *s, const char *path)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if (vm->abroad == ABROAD_GONE) {
+            continue; /* it runs elsewhere, on copies */
+        }
+        if (copy_names(vm->disk, vm->disks, path) ||
+            (vm_next_counts(vm) && copy_names(vm->next->disk, vm->next->disks, path))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool copy_is_waste(const struct state *s, const char *path)
+{
+    const struct volume *v = vm_volume(s, path);
+
+    if (v == NULL || !storage_can(v, STORAGE_CREATE)) {
+        return false;
+    }
+    return (storage_can(v, STORAGE_FILES) || storage_can(v, STORAGE_ACTIVATE) ||
+            (s->level >= TARGETS_LEVEL && disk_name_is_generated(path))) &&
+           !copy_is_named(s, path);
+}
+
+bool copy_uses(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node)
+{
+    const struct vm_copy *c = vm->copy;
+
+    return s->level >= TARGETS_LEVEL && copy_is_on(c, v) &&
+           (c->agent_on == node || (vm_claim(vm, node) != NULL && (c->unsettled || copy_has_later(c))));
+}
+
+bool copy_finds_devices(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    return vm->claims != 0 || vm_device(s, vm) == NULL ||
+           (vm_hosts(vm) & ~vm_hosts_silent(s, vm) & NODE_BIT(node)) != 0;
+}
+
+unsigned copy_waste(const struct state *s, const struct vm *vm, struct buf *b)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
+        const struct vm_copied *f = &vm->copy->file[i];
+        const char *path = f->is == COPIED_NOT     ? f->to
+                           : f->is == COPIED_WASTE ? f->from
+                           : f->is == COPIED       ? f->from
+                                                   : NULL;
+
+        if ((f->is == COPIED && vm->copy->keep) || path == NULL) {
+            continue;
+        }
+        if (copy_is_waste(s, path)) {
+            put_line(b, path);
+            n++;
+        }
+    }
+    return n;
+}
+
+bool copy_is_due(const struct state *s, const struct vm *vm)
+{
+    const struct vm_copy *c = vm->copy;
+
+    if (c == NULL || c->wait || vm->job != 0) {
+        return false;
+    }
+    if (c->unsettled) {
+        return vm->claims == 1;
+    }
+    return vm->op == 0 && ((copy_has_later(c) && vm->claims == 0 && vm->wanted == WANT_STOPPED &&
+                            vm->saved.tag == 0 && vm->unseen == 0) ||
+                           (c->agent_on == 0 && copy_waste(s, vm, NULL) > 0));
+}
+
+static uint64_t lesser(uint64_t a, uint64_t b)
+{
+    return a == 0 || (b != 0 && b < a) ? b : a;
+}
+
+uint64_t copy_limit(const struct state *s, const struct vm_copy *c)
+{
+    uint64_t limit = 0;
+
+    for (unsigned i = 0; i < c->files && c->limit == 0; i++) {
+        const struct volume *v = vm_volume(s, c->file[i].to);
+
+        limit = v != NULL ? lesser(limit, v->limit) : limit;
+    }
+    return c->limit != 0 ? c->limit : limit != 0 ? limit : s->opt.storage_limit;
+}

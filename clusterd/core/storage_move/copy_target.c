@@ -1,0 +1,251 @@
+/*
+ * copy_target.c - existing disks that an operator names as the target of a storage migration (D12).
+ *
+ * The core refuses a target that anything uses under the same name. The node's agent gets the same list of
+ * users, and also compares identities, the size and the contents.
+ */
+#include "core/storage_move/copy.h"
+#include "core/fence/disk_fence.h"
+#include "core/op/op.h"
+#include "core/volume/storage_driver.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/net_disk.h"
+
+/* ---- who uses which disk ---- */
+
+struct search {
+    disk_user_fn *visit;
+    void *ctx;
+    const struct state *s;
+    const struct vm_copy *copy; /* may be NULL */
+};
+
+static bool is_near(const struct search *w, const char *file)
+{
+    const struct volume *v = w->copy != NULL ? vm_volume(w->s, file) : NULL;
+
+    return v != NULL && copy_is_on(w->copy, v);
+}
+
+static void found(const struct search *w, const char *path, const char *kind, const char *name)
+{
+    char user[NAME_SIZE + 40];
+
+    if (path[0] != '\0' && (disk_is_bare(path) || is_near(w, path))) {
+        (void)snprintf(user, sizeof user, name != NULL ? "%s '%s'" : "%s", kind, name);
+        w->visit(w->ctx, path, user);
+    }
+}
+
+static void search_vm(const struct search *w, const struct vm *vm, bool with_copy)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        found(w, vm->disk[i], "VM", vm->name);
+    }
+    for (unsigned i = 0; vm->next != NULL && i < vm->next->disks; i++) {
+        found(w, vm->next->disk[i], "the pending definition of VM", vm->name);
+    }
+    for (unsigned i = 0; with_copy && vm->copy != NULL && i < vm->copy->files; i++) {
+        found(w, vm->copy->file[i].from, "a storage migration of VM", vm->name);
+        found(w, vm->copy->file[i].to, "a storage migration of VM", vm->name);
+    }
+}
+
+/* A parameter may list several devices. */
+static void search_fence_device(const struct search *w, const struct fence_device *f)
+{
+    for (unsigned i = 0; i < f->params; i++) {
+        for (const char *at = f->param[i].value; (at = strstr(at, "/dev/")) != NULL;) {
+            size_t len = strcspn(at, ",; \t\n");
+            char path[PATH_SIZE];
+
+            (void)snprintf(path, sizeof path, "%.*s", (int)len, at);
+            found(w, path, "fence device", f->name);
+            at += len;
+        }
+    }
+}
+
+void copy_disk_users(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx)
+{
+    const struct search w = {visit, ctx, s, vm->copy};
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        search_vm(&w, s->vm[i], s->vm[i] != vm);
+    }
+    for (unsigned i = 0; i < s->volumes; i++) {
+        found(&w, s->volume[i]->source, "volume", s->volume[i]->name);
+    }
+    found(&w, s->witness.path, "the quorum witness", NULL);
+    for (unsigned i = 0; i < s->fences; i++) {
+        if (!fence_cuts_disks(s, s->fence[i])) { /* D7: such a device lists the disks that it protects */
+            search_fence_device(&w, s->fence[i]);
+        }
+    }
+}
+
+struct conflict {
+    const char *path;
+    char user[TEXT_SIZE];
+};
+
+static void compare(void *ctx, const char *path, const char *user)
+{
+    struct conflict *c = ctx;
+
+    if (c->user[0] == '\0' && strcmp(c->path, path) == 0) {
+        text_copy(c->user, sizeof c->user, user);
+    }
+}
+
+static bool is_used(const struct state *s, const struct vm *vm, const char *path, char why[TEXT_SIZE])
+{
+    struct conflict c = {.path = path};
+
+    copy_disk_users(s, vm, compare, &c);
+    text_format(why, TEXT_SIZE, "target disk '%.200s' is in use by %.150s (D12)", path, c.user);
+    return c.user[0] != '\0';
+}
+
+bool copy_target_is_used(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+{
+    for (unsigned i = 0; s->level >= TARGETS_LEVEL && i < vm->copy->files; i++) {
+        const struct vm_copied *f = &vm->copy->file[i];
+
+        if (f->is == COPIED_NOT && disk_is_named_target(f->to) && is_used(s, vm, f->to, why)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int check_not_a_target(struct apply *a, const struct vm *vm, const char *path)
+{
+    for (unsigned i = 0; a->s->level >= TARGETS_LEVEL && disk_is_named_target(path) && i < a->s->vms; i++) {
+        const struct vm *other = a->s->vm[i];
+
+        for (unsigned k = 0; other != vm && other->copy != NULL && k < other->copy->files; k++) {
+            if (other->copy->file[k].is == COPIED_NOT && strcmp(other->copy->file[k].to, path) == 0) {
+                (void)reject(a, RC_REFUSED,
+                             "disk '%.200s' is the target of a storage migration of VM '%s' (D12)", path,
+                             other->name);
+                advise(a, "use another disk, or see the migration: clusterctl explain vm %s", other->name);
+                return RC_REFUSED;
+            }
+        }
+    }
+    return 0;
+}
+
+/* ---- the command ---- */
+
+/* Other spellings would hide that two names are the same disk. */
+static bool is_plain(const char *path, const struct volume *v)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._+-:/";
+    const char *name = path_is_below(path, v->path) ? path + strlen(v->path) : "/";
+
+    return strlen(path) < PATH_SIZE && name[strspn(name, allowed)] == '\0' && name[strlen(name) - 1] != '/' &&
+           strstr(name, "//") == NULL && strstr(name, "/.") == NULL;
+}
+
+static int check_repeats(struct apply *a, const char *path)
+{
+    unsigned same = 0, all = 0;
+
+    for (unsigned i = 0; i < a->e->kvs; i++) {
+        if (strcmp(a->e->kv[i].key, "target") == 0) {
+            all++;
+            same += strcmp(a->e->kv[i].value, path) == 0;
+        }
+    }
+    if (same > 1) {
+        return reject(a, RC_USAGE, "'%.200s' is named as the target of more than one disk", path);
+    }
+    return all > TARGETS_MAX
+               ? reject(a, RC_USAGE, "one command can name at most %d target disks", TARGETS_MAX)
+               : 0;
+}
+
+int check_named_target(struct apply *a, const struct vm *vm, const struct volume *v, const char *path)
+{
+    char why[TEXT_SIZE];
+
+    if (!storage_can(v, STORAGE_COPY_INTO) && storage_can(v, STORAGE_CREATE)) {
+        (void)reject(a, RC_USAGE, "volume '%s' holds %s, so the cluster creates the target disk itself",
+                     v->name, volume_has(v));
+        advise(a, "name only the volume: clusterctl vm migrate %s --disk DISK=%s", vm->name, v->name);
+        return RC_USAGE;
+    }
+    if (!storage_can(v, STORAGE_COPY_INTO)) {
+        return check_takes_disks(a, v);
+    }
+    if (!is_plain(path, v)) {
+        (void)reject(a, RC_USAGE, "'%.200s' is not a valid name for a disk of volume '%s'", path, v->name);
+        advise(a, "give the part of the disk's name that follows '%.200s/'", v->path);
+        return RC_USAGE;
+    }
+    if (!disk_is_named_target(path)) { /* D3: the cluster would delete it after a failure */
+        (void)reject(a, RC_REFUSED, "'%.200s' cannot be a target, because the cluster generates such names",
+                     path);
+        advise(a, "rename the disk, or name another one");
+        return RC_REFUSED;
+    }
+    if (is_used(a->s, vm, path, why)) {
+        (void)reject(a, RC_REFUSED, "%s", why);
+        advise(a, "name an unused disk: clusterctl vm migrate %s --disk DISK=VOLUME:DEVICE", vm->name);
+        return RC_REFUSED;
+    }
+    return check_repeats(a, path);
+}
+
+/* ---- targets that may hold a partial copy ---- */
+
+static uint64_t path_key(const char *path)
+{
+    return hash_bytes((struct hash){0, 0}, path, strlen(path)).lo;
+}
+
+bool copy_forget_target(struct vm *vm, const char *path)
+{
+    uint64_t key = vm->targets > 0 ? path_key(path) : 0;
+
+    for (unsigned i = 0; i < vm->targets; i++) {
+        if (vm->target[i].path == key) {
+            vm->targets--;
+            memmove(&vm->target[i], &vm->target[i + 1], (vm->targets - i) * sizeof vm->target[0]);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void remember(struct state *s, struct vm *vm, const char *path, uint64_t id)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if (copy_forget_target(s->vm[i], path)) {
+            state_touch(s, s->vm[i]);
+        }
+    }
+    if (vm->targets == TARGETS_MAX) {
+        vm->targets--;
+        memmove(&vm->target[0], &vm->target[1], vm->targets * sizeof vm->target[0]);
+    }
+    vm->target[vm->targets++] = (struct vm_target){.path = path_key(path), .id = id};
+}
+
+void copy_remember_targets(struct apply *a, struct vm *vm)
+{
+    for (unsigned i = 0; a->s->level >= TARGETS_LEVEL && i < a->e->kvs; i++) {
+        const char *value = a->e->kv[i].value, *colon = strchr(value, ':');
+        char id[24];
+
+        if (strcmp(a->e->kv[i].key, "checked") == 0 && colon != NULL) {
+            (void)snprintf(id, sizeof id, "%.*s", (int)(colon - value), value);
+            remember(a->s, vm, colon + 1, number_of(id, 0));
+        }
+    }
+}

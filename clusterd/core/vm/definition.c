@@ -1,0 +1,501 @@
+/*
+ * definition.c - what a VM's cold start begins with: given by an operator (vm-add, vm-edit), or followed
+ * where the running VM was changed. What is changed for later waits as vm->next, and takes effect in one
+ * place.
+ */
+#include "core/storage_move/copy.h"
+#include "core/guest/guest.h"
+#include "core/op/op.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/net_disk.h"
+#include "core/vm/images.h"
+
+/* ---- as events have it ---- */
+
+static unsigned count_key(const struct event *e, const char *key)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < e->kvs; i++) {
+        n += strcmp(e->kv[i].key, key) == 0;
+    }
+    return n;
+}
+
+bool definition_has_key(const char *key)
+{
+    static const char *const keys[] = {"uuid",  "memory_mib", "cpus",     "disk",  "network",
+                                       "was",   "left",       "from_uri", "limit", "off",
+                                       "saved", "shared",     "reserved"};
+
+    for (unsigned i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        if (strcmp(keys[i], key) == 0) {
+            return true;
+        }
+    }
+    return given_has_key(key);
+}
+
+bool definition_is_whole(const struct event *e)
+{
+    const char *uuid = event_get(e, "uuid");
+
+    return e->subject[0] != '\0' && e->text != NULL && uuid != NULL && strlen(uuid) == 36 &&
+           event_get_u64(e, "memory_mib", 0) != 0 && count_key(e, "disk") <= DISKS_MAX &&
+           count_key(e, "network") <= NETWORKS_MAX;
+}
+
+struct vm_next *definition_read(struct apply *a)
+{
+    const struct event *e = a->e;
+    const struct hash zero = {0, 0};
+    struct vm_next *d = calloc(1, sizeof *d);
+
+    if (d != NULL) {
+        d->disk = calloc(count_key(e, "disk") + count_key(e, "below") + 1, sizeof *d->disk);
+        d->network = calloc(count_key(e, "network") + 1, sizeof *d->network);
+        d->xml = strdup(e->text);
+    }
+    if (d == NULL || d->disk == NULL || d->network == NULL || d->xml == NULL) {
+        next_free(d);
+        (void)reject(a, RC_NO_MEMORY, "out of memory");
+        return NULL;
+    }
+    d->xml_hash = hash_bytes(zero, e->text, strlen(e->text));
+    d->memory_mib = event_get_u64(e, "memory_mib", 0);
+    d->cpus = (uint32_t)event_get_u64(e, "cpus", 1);
+    for (unsigned i = 0; i < e->kvs; i++) {
+        if (strcmp(e->kv[i].key, "disk") == 0) {
+            text_copy(d->disk[d->disks++], PATH_SIZE, e->kv[i].value);
+        } else if (strcmp(e->kv[i].key, "network") == 0) {
+            text_copy(d->network[d->networks++], NAME_SIZE, e->kv[i].value);
+        }
+    }
+    shared_read(e, "", d);
+    return d;
+}
+
+int definition_check(struct apply *a, const struct vm_next *d)
+{
+    const struct vm *vm = state_vm(a->s, a->e->subject);
+
+    for (unsigned i = 0; i < d->disks; i++) {
+        const struct volume *v = vm_volume(a->s, d->disk[i]);
+
+        if (v != NULL && v->removing && a->s->level >= 2) {
+            (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is on volume '%s', which is being removed",
+                         d->disk[i], a->e->subject, v->name);
+            advise(a, "put the disk on another volume, or cancel the removal: clusterctl ops list, then "
+                      "clusterctl ops cancel ID");
+            return RC_REFUSED;
+        }
+        if (v != NULL && v->drains_to[0] != '\0' &&
+            (vm == NULL || !disks_have(vm->disk, vm->disks, d->disk[i]))) { /* a drain moves what is there */
+            (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is on volume '%s', which is being drained",
+                         d->disk[i], a->e->subject, v->name);
+            advise(a, "put the disk on volume '%s', the target of the drain", v->drains_to);
+            return RC_REFUSED;
+        }
+        if (check_not_a_target(a, vm, d->disk[i]) != 0) {
+            return a->out->rc;
+        }
+        if (v == NULL) {
+            (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is not on a shared volume", d->disk[i],
+                         a->e->subject);
+            advise(a, "move the disk under the path of a volume, so that every node can run the VM: "
+                      "clusterctl volume list");
+            return RC_REFUSED;
+        }
+    }
+    return shared_check_definition(a, vm, d);
+}
+
+/* Of those that are no files each node says which disk it is (D1). Both lists may have been given away: NULL.
+ */
+static bool lacks_device(char (*disk)[PATH_SIZE], unsigned disks, char (*of)[PATH_SIZE], unsigned n)
+{
+    for (unsigned i = 0; of != NULL && i < n; i++) {
+        if (disk_is_bare(of[i]) && (disk == NULL || !disks_have(disk, disks, of[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void definition_take(struct vm *vm, struct vm_next *d)
+{
+    if (lacks_device(d->disk, d->disks, vm->disk, vm->disks) ||
+        lacks_device(vm->disk, vm->disks, d->disk, d->disks)) {
+        vm_host_unknown(vm);
+    }
+    free(vm->xml);
+    free(vm->disk);
+    free(vm->network);
+    vm->xml = d->xml;
+    vm->xml_hash = d->xml_hash;
+    vm->memory_mib = d->memory_mib;
+    vm->cpus = d->cpus;
+    vm->disk = d->disk;
+    vm->disks = d->disks;
+    vm->shared = d->shared;
+    vm->reserved = d->reserved;
+    vm->network = d->network;
+    vm->networks = d->networks;
+    vm_host_renew(vm);
+    copy_follow(vm);
+    free(d);
+}
+
+/* ---- changed for the next start ---- */
+
+static void drop_next(struct vm *vm)
+{
+    next_free(vm->next);
+    vm->next = NULL;
+}
+
+bool vm_next_counts(const struct vm *vm)
+{
+    return vm->next != NULL && hash_eq(vm->next->based_on, vm->xml_hash);
+}
+
+static bool is_on_volumes(const struct state *s, char (*disk)[PATH_SIZE], unsigned disks)
+{
+    for (unsigned i = 0; i < disks; i++) {
+        if (vm_volume(s, disk[i]) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/*
+ * The only place where a next definition becomes the VM's: nothing of the VM is left that an older one
+ * describes.
+ */
+static void settle(const struct state *s, struct vm *vm)
+{
+    bool due = given_is_due(vm);
+
+    if (vm->claims != 0 || vm->saved.tag != 0) {
+        return;
+    }
+    memset(vm->restart, 0, sizeof vm->restart);
+    vm->stuck_live = vm->found = false;
+    vm->suspended = vm->suspended && vm->wanted == WANT_RUNNING; /* its next start says that this is over */
+    if (!due) {
+        return;
+    }
+    if (vm_next_counts(vm)) {
+        definition_take(vm, vm->next);
+        vm->next = NULL;
+        vm_host_doubt(vm, vm->lacks); /* they were about the old definition */
+        if (is_on_volumes(s, vm->disk, vm->disks)) {
+            vm->disk_only_on = 0;
+            memset(vm->tied, 0, sizeof vm->tied);
+        }
+    }
+    drop_next(vm);
+}
+
+/* D12: a disk that another VM has used holds more than a partial copy, even after that VM is gone. */
+static void forget_used_targets(struct state *s, struct vm *const *vm, unsigned n, unsigned touched)
+{
+    for (unsigned i = 0; i < n; i++) {
+        for (unsigned k = 0; k < touched && vm[i]->targets > 0; k++) {
+            const struct vm *user = s->touched_all ? s->vm[k] : s->touched[k];
+
+            for (unsigned d = 0; d < user->disks; d++) {
+                if (copy_forget_target(vm[i], user->disk[d])) {
+                    state_touch(s, vm[i]);
+                }
+            }
+        }
+    }
+}
+
+void definitions_settle(struct apply *a)
+{
+    unsigned n = a->s->touched_all ? a->s->vms : a->s->touches;
+
+    for (unsigned i = 0; i < n && a->s->level >= 3; i++) {
+        struct vm *vm = a->s->touched_all ? a->s->vm[i] : a->s->touched[i];
+
+        settle(a->s, vm);
+        copy_release_targets(a->s, vm);
+    }
+    if (a->s->level >= TARGETS_LEVEL && n > 0) {
+        unsigned listed;
+        struct vm *const *with_targets = state_subset(a->s, VMS_TARGETS, &listed);
+
+        /* A VM that got its first target from this entry is not listed yet, but it is touched. */
+        forget_used_targets(a->s, a->s->touched_all ? a->s->vm : a->s->touched, n, n);
+        forget_used_targets(a->s, with_targets, listed, n);
+    }
+}
+
+int cmd_vm_edit(struct apply *a)
+{
+    const struct event *e = a->e;
+    const char *was = event_get(e, "was"), *left = event_get(e, "left");
+    struct vm *vm = the_vm(a);
+    struct vm_settings set;
+    struct vm_next *d;
+    char hash[33];
+
+    if (vm == NULL || vm_not_busy(a, vm) != 0) {
+        return a->out->rc;
+    }
+    if (!definition_is_whole(e) || was == NULL) {
+        return reject(a, RC_BAD_INPUT, "the definition of VM '%s' is incomplete", e->subject);
+    }
+    if (strcmp(event_get(e, "uuid"), vm->uuid) != 0) {
+        (void)reject(a, RC_REFUSED, "the UUID of VM '%s' cannot be changed from %s", vm->name, vm->uuid);
+        advise(a, "leave <uuid> unchanged, or add the definition as a new VM: clusterctl vm add FILE");
+        return RC_REFUSED;
+    }
+    hash_hex(vm_next_counts(vm) ? vm->next->xml_hash : vm->xml_hash, hash);
+    if (strcmp(was, hash) != 0) {
+        (void)reject(a, RC_REFUSED, "the definition of VM '%s' changed while you were editing it", vm->name);
+        advise(a, "repeat your changes on the current definition: clusterctl vm edit %s", vm->name);
+        return RC_REFUSED;
+    }
+    set = vm->set;
+    d = definition_read(a);
+    if (d == NULL || definition_check(a, d) != 0 || settings_take(a, &set) != 0) {
+        next_free(d);
+        return a->out->rc;
+    }
+    settings_put(vm, &set);
+    d->based_on = vm->xml_hash;
+    text_copy(d->left, sizeof d->left, left);
+    drop_next(vm);
+    if (hash_eq(d->xml_hash, vm->xml_hash)) {
+        next_free(d); /* as it was */
+        return 0;
+    }
+    vm->next = d;
+    return vm->claims != 0 && vm_begin(a, vm, OP_UPDATE) == NULL ? a->out->rc : 0;
+}
+
+void definition_left(struct vm *vm, const char *left)
+{
+    if (vm->next == NULL) {
+        return;
+    }
+    if (left != NULL) {
+        text_copy(vm->next->left, sizeof vm->next->left, left);
+        return;
+    }
+    /* S6: where the running VM's definition has followed it meanwhile, it has all of this already. */
+    if (vm_next_counts(vm)) {
+        definition_take(vm, vm->next);
+        vm->next = NULL;
+    }
+    drop_next(vm);
+}
+
+/* ---- changed while it runs ---- */
+
+/*
+ * An image below a disk's own that is on no volume, and was not known, has been there all along: a template
+ * that each node has. Only what came to lie there while the VM ran ties it to its node.
+ */
+static bool counts(const struct state *s, const struct vm *vm, const struct kv *kv)
+{
+    bool known = strcmp(kv->key, "disk") == 0;
+
+    if (strcmp(kv->key, "below") == 0) {
+        known = vm_volume(s, kv->value) != NULL;
+        for (unsigned i = 0; i < vm->disks && !known; i++) {
+            known = strcmp(vm->disk[i], kv->value) == 0;
+        }
+    }
+    return known;
+}
+
+/* Only its disks have moved: the rest stays. RC_NO_MEMORY, or 0. */
+static int keep_rest(const struct vm *vm, struct vm_next *d)
+{
+    char(*network)[NAME_SIZE] = calloc(vm->networks + 1, sizeof *network);
+
+    if (network == NULL) {
+        return RC_NO_MEMORY;
+    }
+    if (vm->networks > 0) {
+        memcpy(network, vm->network, vm->networks * sizeof *network);
+    }
+    free(d->network);
+    d->network = network;
+    d->networks = vm->networks;
+    d->memory_mib = vm->memory_mib;
+    d->cpus = vm->cpus;
+    return 0;
+}
+
+/* The VM has another definition from now on. What was to change at its next start does so only where that has
+ * the same devices: it knows nothing of the others. */
+static void rebase_next(struct apply *a, struct vm *vm, const struct vm_next *now)
+{
+    struct vm_next *next = vm->next;
+    char left[TEXT_SIZE];
+
+    if (given_follows(vm, now) || next == NULL || !vm_next_counts(vm) ||
+        hash_eq(now->xml_hash, vm->xml_hash)) {
+        return;
+    }
+    if (now->disks == vm->disks && now->networks == vm->networks &&
+        memcmp(now->disk, vm->disk, now->disks * sizeof *now->disk) == 0 &&
+        memcmp(now->network, vm->network, now->networks * sizeof *now->network) == 0) {
+        next->based_on = now->xml_hash;
+        return;
+    }
+    text_copy(left, sizeof left, next->left);
+    alarm_raise(
+        a,
+        "the devices of VM '%s' changed, so these pending changes will not be applied at its next start: %s",
+        vm->name, left);
+    text_format(
+        next->left, sizeof next->left,
+        WORDING(a->s, "none, because the VM's devices changed later; make these changes again: %.200s",
+                "nothing: it was given other devices after this was changed: %.200s; change it again"),
+        left);
+}
+
+/* Fills d's disks from the event. */
+static void take_disks(struct apply *a, const struct vm *vm, struct vm_next *d)
+{
+    d->disks = 0;
+    for (unsigned i = 0; i < a->e->kvs && d->disks < DISKS_MAX; i++) {
+        if (counts(a->s, vm, &a->e->kv[i])) {
+            text_copy(d->disk[d->disks++], PATH_SIZE, a->e->kv[i].value);
+        }
+    }
+    shared_read(a->e, "", d);
+}
+
+/* The event is about the next definition that the VM has. */
+static bool is_of_next(const struct event *e, const struct vm *vm)
+{
+    const char *next = event_get(e, "next");
+    char hash[33];
+
+    if (next == NULL || vm->next == NULL) {
+        return false;
+    }
+    hash_hex(vm->next->xml_hash, hash);
+    return strcmp(next, hash) == 0;
+}
+
+/* S6: what has changed in the running VM is in its next definition as well, which counts once that of now is
+ * the one that it is based on. */
+static int follow_next(struct apply *a, struct vm *vm)
+{
+    struct vm_next *d = is_of_next(a->e, vm) ? definition_read(a) : NULL;
+
+    if (d == NULL) {
+        return a->out->rc != 0 ? a->out->rc
+                               : reject(a, RC_REFUSED,
+                                        "a node's report about pending changes to VM '%s' is ignored, "
+                                        "because those changes are no longer the pending ones",
+                                        vm->name);
+    }
+    take_disks(a, vm, d);
+    d->based_on = (struct hash){.hi = a->e->num, .lo = a->e->id};
+    text_copy(d->left, sizeof d->left, event_get(a->e, "left"));
+    drop_next(vm);
+    vm->next = d;
+    return 0;
+}
+
+static int follow(struct apply *a, struct vm *vm, bool whole)
+{
+    const struct event *e = a->e;
+    struct vm_next *d = definition_read(a);
+
+    if (d == NULL) {
+        return a->out->rc;
+    }
+    if (!whole && keep_rest(vm, d) != 0) {
+        next_free(d);
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    take_disks(a, vm, d);
+    vm->disk_only_on = is_on_volumes(a->s, d->disk, d->disks) ? 0 : e->node;
+    if (is_of_next(e, vm)) {
+        drop_next(vm); /* it has all of that already */
+    }
+    rebase_next(a, vm, d);
+    if (whole) {
+        given_compare(a, vm, d);
+    } else {
+        definition_take(vm, d);
+    }
+    if (whole) {
+        text_copy(vm->restart, sizeof vm->restart, event_get(e, "restart"));
+        vm->stuck_live = event_get_u64(e, "stuck_live", 0) == 1;
+    }
+    return 0;
+}
+
+/* D2: it is off, and an agent there has copied its files. */
+static bool is_copied(const struct apply *a, const struct vm *vm)
+{
+    const struct job *j = vm->job != 0 ? state_job(a->s, vm->job) : NULL;
+
+    return j != NULL && j->kind == JOB_COPY && j->node == a->e->node && j->session == a->e->session &&
+           a->e->index >= j->id && vm->claims == 0;
+}
+
+/*
+ * The running VM was changed: a snapshot, a blockcopy or a blockcommit has given it other images, or somebody
+ * has attached a device. The next cold start has to begin with that: what was written since is nowhere else.
+ * That is a fact, like it or not; a half of a migration that may not be the VM knows none.
+ */
+int apply_vm_disks(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct vm *vm = the_vm(a);
+    const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
+    bool whole = a->s->level >= 3 && event_get_u64(e, "memory_mib", 0) != 0;
+
+    if (vm == NULL) {
+        return a->out->rc;
+    }
+    if (e->text == NULL || (count_key(e, "disk") == 0 && !whole) || count_key(e, "network") > NETWORKS_MAX) {
+        return reject(a, RC_BAD_INPUT, "the definition of VM '%s' is incomplete", e->subject);
+    }
+    if (e->node != e->origin ||
+        (!is_copied(a, vm) &&
+         (c == NULL || c->index > e->index || (c->obs != OBS_RUNNING && (c->half || vm->claims > 1))))) {
+        return reject(a, RC_REFUSED,
+                      "VM '%s' is not known to be running on node %u, so that node's report of a changed VM "
+                      "definition is ignored",
+                      vm->name, e->node);
+    }
+    if (whole && event_get(e, "left") != NULL) {
+        return follow_next(a, vm);
+    }
+    if (follow(a, vm, whole) != 0 || images_follow(a, vm) != 0) {
+        return a->out->rc;
+    }
+    copy_committed(a, vm);
+    for (unsigned i = 0; i < vm->disks && a->s->level >= 2; i++) {
+        const struct volume *v = vm_volume(a->s, vm->disk[i]);
+        char why[TEXT_SIZE];
+
+        if (v != NULL && v->removing) { /* L1: else the VM could start nowhere once it is gone */
+            text_format(
+                why, sizeof why,
+                WORDING(a->s,
+                        "the volume cannot be removed, because a disk of VM '%s' has just been moved to it",
+                        "a disk of VM '%s' has moved to it"),
+                vm->name);
+            volume_keep(a, state_volume(a->s, v->name), why);
+        }
+    }
+    return 0;
+}

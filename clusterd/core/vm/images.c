@@ -1,0 +1,414 @@
+#include "core/vm/images.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/op/op.h"
+
+/* ---- the record ---- */
+
+static bool find_kind(const char *record, enum image_kind kind, struct image_entry *out)
+{
+    while (image_list_next(&record, out)) {
+        if (out->kind == kind) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int set_record(struct apply *a, struct vm *vm, const char *text)
+{
+    char *record;
+
+    text = text != NULL ? text : "";
+    if (strlen(text) > IMAGE_RECORD_MAX || !image_list_is_valid(text)) {
+        return reject(a, RC_BAD_INPUT, "the list of disk images of VM '%s' is malformed", vm->name);
+    }
+    record = strdup(text);
+    if (record == NULL) {
+        return reject(a, RC_NO_MEMORY, "out of memory");
+    }
+    free(vm->images.record);
+    vm->images.record = record;
+    return 0;
+}
+
+/* The files are final once no QEMU can write to them: the VM is off, or this node has just stopped it. */
+static bool may_seal(const struct apply *a, const struct vm *vm)
+{
+    const struct job *j = state_job(a->s, vm->job);
+
+    return vm->claims == 0 || (vm->claims == 1 && j != NULL && j->kind == JOB_STOP && j->node == a->e->node);
+}
+
+int apply_vm_images(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct vm *vm = the_vm(a);
+    const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
+    bool sealed = e->num != 0;
+    struct image_entry lost;
+
+    if (vm == NULL) {
+        return a->out->rc;
+    }
+    /* D10: a late report would replace the files that the VM has run on since. */
+    if (e->node != e->origin || e->index < vm->images.changed ||
+        (sealed ? !may_seal(a, vm) : c == NULL || c->half || c->index > e->index)) {
+        return reject(a, RC_REFUSED, "the report on the disk images of VM '%s' is out of date", vm->name);
+    }
+    if (set_record(a, vm, e->text) != 0) {
+        return a->out->rc;
+    }
+    vm->images.changed = a->index;
+    vm->images.learned = true;
+    vm->images.sealed = sealed;
+    vm->images.launches = 0;
+    vm->images.lost_claim = !sealed && find_kind(vm->images.record, IMAGE_LOST, &lost) ? c->index : 0;
+    vm->images.lost_on = vm->images.lost_claim != 0 ? e->node : 0;
+    return 0;
+}
+
+void images_describe(const struct event *e, char *out, size_t size)
+{
+    struct image_entry lost;
+
+    if (e->num == 0 && find_kind(e->text, IMAGE_LOST, &lost)) {
+        text_format(out, size, "disk image '%s' of running VM '%s' was deleted or replaced", lost.path,
+                    e->subject);
+    } else {
+        text_format(out, size, "recorded the disk images that VM '%s' %s", e->subject,
+                    e->num == 0 ? "is running on" : "had when it stopped");
+    }
+}
+
+int images_added(struct apply *a, struct vm *vm)
+{
+    return a->s->level >= IMAGES_LEVEL ? set_record(a, vm, event_get(a->e, "images")) : 0;
+}
+
+static void drop_removed(struct state *s, unsigned i)
+{
+    free(s->removed[i].xml);
+    free(s->removed[i].record);
+    memmove(&s->removed[i], &s->removed[i + 1], (--s->removeds - i) * sizeof s->removed[0]);
+}
+
+const struct removed_vm *images_of_removed(const struct state *s, const char *uuid)
+{
+    for (unsigned i = 0; i < s->removeds; i++) {
+        if (strcmp(s->removed[i].uuid, uuid) == 0) {
+            return &s->removed[i];
+        }
+    }
+    return NULL;
+}
+
+void images_removed(struct state *s, struct vm *vm)
+{
+    const struct removed_vm *earlier = images_of_removed(s, vm->uuid);
+    struct removed_vm *r;
+
+    if (!vm->images.learned) {
+        return;
+    }
+    if (earlier != NULL || s->removeds == REMOVED_KEPT) {
+        drop_removed(s, earlier != NULL ? (unsigned)(earlier - s->removed) : 0);
+    }
+    r = &s->removed[s->removeds++];
+    *r = (struct removed_vm){
+        .xml = vm->xml, .record = vm->images.record, .sealed = vm->images.sealed && vm->images.launches == 0};
+    text_copy(r->uuid, sizeof r->uuid, vm->uuid);
+    vm->xml = vm->images.record = NULL;
+}
+
+void images_free_removed(struct state *s)
+{
+    while (s->removeds > 0) {
+        drop_removed(s, s->removeds - 1);
+    }
+}
+
+/* D10: a file that the running VM has left, as after a block commit, is not newer than the one it has now. */
+int images_follow(struct apply *a, struct vm *vm)
+{
+    const char *at = vm->images.record;
+    struct image_entry entry;
+    struct buf b = BUF_INIT;
+    bool left = false;
+    int rc;
+
+    if (at == NULL) {
+        return 0;
+    }
+    while (image_list_next(&at, &entry)) {
+        if ((entry.kind == IMAGE_DISK || entry.kind == IMAGE_LOST) &&
+            !disks_have(vm->disk, vm->disks, entry.path)) {
+            entry.kind = IMAGE_KNOWN;
+            entry.mtime_ns = 0;
+            left = true;
+        }
+        if (b.len + 4 * sizeof entry < IMAGE_RECORD_MAX) {
+            image_list_add(&b, &entry);
+        }
+    }
+    rc = b.failed ? reject(a, RC_NO_MEMORY, "out of memory") : set_record(a, vm, image_list_text(&b));
+    vm->images.changed = left ? a->index : vm->images.changed;
+    buf_fini(&b);
+    return rc;
+}
+
+void images_accept_volume(struct state *s, const struct volume *v)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        struct vm *vm = s->vm[i];
+        char *end = vm->images.record;
+        const char *at = end, *from = end;
+        struct image_entry entry;
+
+        if (end == NULL || (vm->claims != 0 && vm->claim[0].ran)) {
+            continue;
+        }
+        for (; image_list_next(&at, &entry); from = at) {
+            if (!image_is_own(&entry) || vm_volume(s, entry.path) != v) {
+                memmove(end, from, (size_t)(at - from));
+                end += at - from;
+            }
+        }
+        if (end != at) {
+            *end = '\0';
+            memset(vm->images.refusal, 0, sizeof vm->images.refusal);
+            vm->images.changed = s->index;
+        }
+    }
+}
+
+void images_list_record(const struct vm *vm, struct buf *out)
+{
+    const char *at = vm->images.record;
+    struct image_entry entry;
+
+    while (image_list_next(&at, &entry)) {
+        image_list_add(out, &entry);
+    }
+}
+
+node_set vm_volumes_online(const struct state *s, const struct vm *vm)
+{
+    node_set nodes = vm->disks > 0 ? ~(node_set)0 : 0;
+
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        nodes &= v != NULL ? v->online : nodes;
+    }
+    for (unsigned i = 0; i < vm->claims; i++) { /* D13: a deleted placeholder is not a lost image */
+        nodes &= vm->claim[i].placeholders != PLACEHOLDERS_NONE ? ~NODE_BIT(vm->claim[i].node) : nodes;
+    }
+    return nodes;
+}
+
+/* ---- other VMs ---- */
+
+static bool is_backed_by(const struct vm *other, const struct vm *vm)
+{
+    const char *at = other->images.record;
+    struct image_entry entry;
+
+    if (at == NULL || strstr(at, "backing,") == NULL) { /* each start asks this of every VM */
+        return false;
+    }
+    while (image_list_next(&at, &entry)) {
+        if (entry.kind == IMAGE_BACKING && disks_have(vm->disk, vm->disks, entry.path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A disk of the VM is in the directory of this file, or with any_directory, on its volume. */
+static bool is_near(const struct state *s, const struct vm *vm, const char *path, bool any_directory)
+{
+    const char *slash = strrchr(path, '/');
+
+    for (unsigned i = 0; i < vm->disks && slash != NULL; i++) {
+        if (any_directory ? vm_volume(s, vm->disk[i]) == vm_volume(s, path)
+                          : strncmp(vm->disk[i], path, (size_t)(slash + 1 - path)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Reading the header of every image would slow down a recovery: an automatic start trusts the records. */
+void images_list_others(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
+                        struct buf *out)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *other = s->vm[i];
+        bool clone = vm == NULL || (other != vm && is_backed_by(other, vm));
+
+        for (unsigned k = 0; k < other->disks && other != vm; k++) {
+            const char *path = other->disk[k];
+            const struct volume *v = vm_volume(s, path);
+
+            if (v == NULL || !volume_has_files(v) || (v->online & NODE_BIT(node)) == 0) {
+                continue;
+            }
+            if (clone || (other->claims == 0 &&
+                          (thorough || (!other->images.learned && is_near(s, vm, path, true))))) {
+                image_list_add_path(out, IMAGE_OTHER, path);
+            } else if (is_near(s, vm, path, false)) {
+                image_list_add_path(out, IMAGE_SKIP, path);
+            }
+        }
+    }
+}
+
+/* ---- D11 ---- */
+
+bool vm_is_last_copy(const struct state *s, const struct vm *vm, struct image_entry *lost)
+{
+    const struct claim *c = vm->images.lost_on != 0 ? vm_claim(vm, vm->images.lost_on) : NULL;
+    const struct volume *v;
+    struct image_entry entry;
+
+    lost = lost != NULL ? lost : &entry;
+    if (c == NULL || c->index != vm->images.lost_claim || c->half ||
+        !find_kind(vm->images.record, IMAGE_LOST, lost)) {
+        return false;
+    }
+    v = vm_volume(s, lost->path);
+    return v == NULL || (v->dead & NODE_BIT(c->node)) == 0; /* D8: else QEMU has lost the data, too */
+}
+
+bool last_copy_say(const struct state *s, const struct vm *vm, char why[TEXT_SIZE], char hint[TEXT_SIZE])
+{
+    struct image_entry lost;
+    const struct volume *v;
+
+    if (!vm_is_last_copy(s, vm, &lost)) {
+        return false;
+    }
+    v = vm_volume(s, lost.path);
+    text_format(why, TEXT_SIZE,
+                "image '%.200s' was deleted or replaced, and only the running VM still has its data (D11)",
+                lost.path);
+    text_format(hint, TEXT_SIZE,
+                "to save the data, back up the VM on node '%s': clusterctl vm backup %s --to %s",
+                s->node[vm->images.lost_on].name, vm->name, v != NULL ? v->path : "/var/tmp");
+    return true;
+}
+
+int last_copy_check(struct apply *a, const struct vm *vm)
+{
+    char why[TEXT_SIZE], hint[TEXT_SIZE];
+
+    if (!last_copy_say(a->s, vm, why, hint)) {
+        return 0;
+    }
+    (void)reject(a, RC_REFUSED, "%s", why);
+    advise(a, "%s; or discard the data: clusterctl vm stop --force %s", hint, vm->name);
+    return RC_REFUSED;
+}
+
+/* After it the VM's QEMU is gone, and no operator has said --force. */
+static bool ends_qemu(const struct op *o)
+{
+    return o->kind == OP_STOP ? (o->flags & EVF_FORCE) == 0 || op_own_choice(o)
+                              : o->kind == OP_SAVE || op_row(o->kind)->moves;
+}
+
+bool images_job_is_guarded(const struct state *s, const struct vm *vm, enum job_kind kind, uint32_t node)
+{
+    const struct op *o = state_op(s, vm->op);
+
+    return (kind == JOB_STOP || kind == JOB_SAVE || kind == JOB_MIGRATE) && o != NULL &&
+           (ends_qemu(o) || o->kind == OP_STORAGE) && vm->claims > 0 && vm->claim[0].node == node &&
+           !vm->claim[0].half && (vm->claims == 1 || kind != JOB_STOP) && vm->claim[0].obs != OBS_INCOMING;
+}
+
+int images_check_job(struct apply *a, const struct vm *vm, enum job_kind kind)
+{
+    return images_job_is_guarded(a->s, vm, kind, a->e->node) ? last_copy_check(a, vm) : 0;
+}
+
+bool decide_last_copy(struct decide *d, const struct vm *vm, const struct op *o)
+{
+    char why[TEXT_SIZE], hint[TEXT_SIZE];
+
+    if (!last_copy_say(d->s, vm, why, hint)) {
+        return false;
+    }
+    if (o != NULL && ends_qemu(o) && vm->claims == 1) {
+        decide_op_end(d, o, OPS_FAILED, why);
+        return true;
+    }
+    if (o == NULL && vm->wanted != WANT_RUNNING && vm->claims == 1 && vm->claim[0].obs != OBS_UNKNOWN) {
+        decide_note(d, "%s", why);
+        return true;
+    }
+    return false;
+}
+
+/* ---- jobs ---- */
+
+static bool is_launch(enum job_kind kind)
+{
+    return job_row(kind)->needs == NEEDS_NOWHERE;
+}
+
+void images_job_begins(const struct apply *a, struct vm *vm, enum job_kind kind)
+{
+    if (a->s->level >= IMAGES_LEVEL && is_launch(kind)) {
+        vm->images.launches++;
+        vm->images.changed = a->index;
+    }
+}
+
+/* D10: the agent has not opened the files, and says why. An automatic start is repeated like any failed one,
+ * so the VM starts as soon as the right file is back. */
+static bool launch_ended(struct apply *a, struct vm *vm, struct op *o)
+{
+    const char *begun = event_get(a->e, "begun"), *why = a->e->text != NULL ? a->e->text : "";
+    bool untouched = a->e->num != 0 && begun != NULL && strcmp(begun, "no") == 0;
+    bool refused = untouched && image_needs_confirmation(why);
+
+    vm->images.launches -= untouched && vm->images.launches > 0;
+    text_copy(vm->images.refusal, sizeof vm->images.refusal, refused ? why : "");
+    if (!refused || o == NULL || o->kind != OP_START || o->recovery || o->parent != 0) {
+        return false;
+    }
+    if ((o->phase & START_WAS_OFF) != 0) {
+        vm->wanted = vm_is_saved(vm) ? WANT_SAVED : WANT_STOPPED;
+    } else {
+        text_copy(vm->error, sizeof vm->error, why);
+        vm->wait = true;
+        vm->tries++;
+    }
+    op_finish(a, o, OPS_FAILED, why);
+    return true;
+}
+
+bool images_job_ended(struct apply *a, struct vm *vm, const struct job *j)
+{
+    struct op *o = vm->op == j->op ? state_op(a->s, j->op) : NULL;
+    char why[TEXT_SIZE], hint[TEXT_SIZE];
+
+    if (a->s->level < IMAGES_LEVEL) {
+        return false;
+    }
+    if (is_launch(j->kind)) {
+        return launch_ended(a, vm, o);
+    }
+    if (a->e->num == 0 || o == NULL || !images_job_is_guarded(a->s, vm, j->kind, j->node) ||
+        vm->claims != 1 || !last_copy_say(a->s, vm, why, hint)) {
+        return false;
+    }
+    if (!o->recovery && o->parent == 0 && !op_row(o->kind)->moves) {
+        vm_should_run(vm); /* as if the command had been refused */
+    }
+    op_finish(a, o, OPS_FAILED, why);
+    return true;
+}

@@ -1,0 +1,55 @@
+/* default_volume.c - where incoming disks go if the command names no volume. */
+#include "core/volume/default_volume.h"
+
+#include <string.h>
+
+#include "core/storage_move/copy.h"
+
+const char *default_volume(const struct state *s, uint32_t node)
+{
+    const struct node *n = state_node(s, node);
+    const char *name = n != NULL && n->default_volume[0] != '\0' ? n->default_volume : s->opt.default_volume;
+
+    return name[0] != '\0' ? name : NULL;
+}
+
+int default_volume_check(struct apply *a, const char *old, const char *name)
+{
+    const struct volume *v = state_volume(a->s, name);
+
+    if (name[0] == '\0' || strcmp(old, name) == 0) {
+        return 0;
+    }
+    if (v == NULL) {
+        (void)reject(a, RC_NOT_FOUND, "volume '%s' does not exist", name);
+        advise(a, "list the volumes: clusterctl volume list");
+        return RC_NOT_FOUND;
+    }
+    return a->out->rc = volume_takes_files(v, &a->out->err);
+}
+
+int default_volume_set(struct apply *a, struct node *n, const char *value)
+{
+    char name[NAME_SIZE];
+
+    a->out->rc = option_volume_parse(value, name, &a->out->err);
+    if (a->out->rc == 0 && default_volume_check(a, n->default_volume, name) == 0) {
+        memcpy(n->default_volume, name, sizeof name);
+    }
+    return a->out->rc;
+}
+
+static void forget(char setting[NAME_SIZE], const char *name)
+{
+    if (strcmp(setting, name) == 0) {
+        memset(setting, 0, NAME_SIZE);
+    }
+}
+
+void default_volume_forget(struct state *s, const char *name)
+{
+    forget(s->opt.default_volume, name);
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        forget(s->node[id].default_volume, name);
+    }
+}

@@ -1,0 +1,392 @@
+/* lost_path_apply.c - which node has lost which volume, and what may follow from that (D8). */
+#include "core/exclusive/exclusive_move.h"
+#include "core/fence/verify.h"
+#include "core/vm/images.h"
+#include "core/volume/lost_path.h"
+#include "core/op/op.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define STALE_RESUMES 2      /* the first one may have failed just before the storage came back */
+#define VMS_NAMED     3      /* the others are counted */
+#define RETRY_MAX_MS  600000 /* the longest pause between two fences for a loss */
+
+/* ---- lost, and there again ---- */
+
+void volume_lose(struct apply *a, struct volume *v, uint32_t node)
+{
+    node_set bit = NODE_BIT(node);
+
+    if (a->s->level < 6 || volume_is_exclusive(v) || v->removing) {
+        return;
+    }
+    if ((v->lost & bit) != 0) {
+        return;
+    }
+    v->written = 0; /* who has it writes to it once more: it may be the storage itself that has failed */
+    v->lost |= bit;
+    v->lost_at[node] = a->index;
+    v->lost_ms[node] = a->e->time_ms;
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        struct claim *c = vm_claim(a->s->vm[i], node);
+
+        if (c != NULL && vm_is_on(a->s->vm[i], v)) {
+            c->unflushed = true;
+            c->stale_resumes = 0;
+        }
+    }
+}
+
+static void forget(struct volume *v, uint32_t node)
+{
+    v->lost &= ~NODE_BIT(node);
+    v->lost_long &= ~NODE_BIT(node);
+    v->lost_at[node] = 0;
+    v->lost_ms[node] = 0;
+    v->dead &= ~NODE_BIT(node);
+    v->written = v->lost != 0 ? v->written : 0;
+}
+
+/* What waits there for its disk, or for a word of it, need not wait any longer. all: also what is not to
+ * move. */
+static void wake(struct apply *a, const struct volume *v, uint32_t node, bool all)
+{
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        struct vm *vm = a->s->vm[i];
+
+        if (vm_claim(vm, node) != NULL && vm_is_on(vm, v) && (all || vm_moves_on_loss(a->s, vm))) {
+            vm->wait = false;
+            vm->tries = vm->conflicts = 0;
+            vm->changed = a->index;
+            state_touch(a->s, vm);
+        }
+    }
+}
+
+void volume_regain(struct apply *a, struct volume *v, uint32_t node)
+{
+    if (((v->lost | v->dead) & NODE_BIT(node)) != 0) {
+        forget(v, node);
+        wake(a, v, node, true);
+    }
+}
+
+static bool has_all_on(const struct state *s, const struct vm *vm, const struct volume *v)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        if (vm_volume(s, vm->disk[i]) != v) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void volume_dies(struct apply *a, struct volume *v, uint32_t node)
+{
+    if ((v->dead & NODE_BIT(node)) != 0) {
+        return;
+    }
+    volume_regain(a, v, node);
+    v->dead |= NODE_BIT(node);
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        struct claim *c = vm_claim(a->s->vm[i], node);
+
+        if (c != NULL && has_all_on(a->s, a->s->vm[i], v)) {
+            c->unflushed = false; /* what the kernel had of it went with the mount */
+        }
+    }
+}
+
+void loss_node_down(struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        forget(s->volume[i], node);
+    }
+}
+
+unsigned loss_fences_failed(const struct state *s, const struct volume *v, uint32_t node)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < s->ops; i++) {
+        const struct op *o = &s->op[i];
+
+        n += o->kind == OP_FENCE && o->state == OPS_FAILED && o->node == node && (o->flags & EVF_LOSS) != 0 &&
+             o->id >= v->lost_at[node];
+    }
+    return n;
+}
+
+void loss_fence_fails(struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        s->volume[i]->lost_long &= ~NODE_BIT(node);
+    }
+}
+
+/* As long as storage_loss_ms says, and twice that after each fence that has failed. */
+static uint32_t loss_ms(const struct state *s, const struct volume *v, uint32_t node)
+{
+    uint64_t ms = s->opt.storage_loss_ms;
+
+    for (unsigned n = loss_fences_failed(s, v, node); n > 0 && ms < RETRY_MAX_MS; n--) {
+        ms = 2 * ms < RETRY_MAX_MS ? 2 * ms : RETRY_MAX_MS;
+    }
+    return (uint32_t)ms;
+}
+
+void loss_deadlines(const struct state *s, const struct volume *v,
+                    void (*cb)(void *ctx, const struct deadline *d), void *ctx)
+{
+    for (node_set left = v->lost & ~v->lost_long; left != 0; left &= left - 1) {
+        uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+        cb(ctx, &(struct deadline){DL_LOSS, name_hash(v->name) ^ id, v->lost_at[id], loss_ms(s, v, id)});
+    }
+}
+
+int deadline_loss(struct apply *a)
+{
+    for (unsigned i = 0; i < a->s->volumes; i++) {
+        struct volume *v = a->s->volume[i];
+
+        for (node_set left = v->lost & ~v->lost_long; left != 0; left &= left - 1) {
+            uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
+
+            if ((name_hash(v->name) ^ id) == a->e->id && v->lost_at[id] == a->e->index) {
+                v->lost_long |= NODE_BIT(id);
+                v->written =
+                    0; /* D8: only who writes to it now shows that it is this node's way that is lost */
+                wake(a, v, id, false);
+                return 0;
+            }
+        }
+    }
+    return reject(a, RC_REFUSED,
+                  "the timer is obsolete, because the node has regained access to the volume or is down");
+}
+
+/* ---- open files that fail on storage that works ---- */
+
+/* L2: counts one restart, unless that would exceed restart_limit within restart_window_ms. */
+static bool take_restart(struct apply *a, struct vm *vm)
+{
+    if (!vm_comes_back(vm)) {
+        return false;
+    }
+    vm_count_restart(a, vm);
+    if (vm->restarts > vm->set.restart_limit) {
+        vm->restarts--; /* it stays paused, and is not a failed VM if it resumes after all */
+        return false;
+    }
+    return true;
+}
+
+void loss_resume_failed(struct apply *a, struct vm *vm, uint32_t node)
+{
+    struct claim *c = vm_claim(vm, node);
+
+    if (a->s->level < 7 || c == NULL) {
+        return;
+    }
+    if (event_get(a->e, "dead") == NULL || vm_lost_volume(a->s, vm, node) != NULL) {
+        c->stale_resumes = 0;
+    } else if (c->stale_resumes < STALE_RESUMES - 1) {
+        c->stale_resumes++;
+    } else if (c->stale_resumes < STALE_RESUMES && take_restart(a, vm)) {
+        c->stale_resumes = STALE_RESUMES;
+        vm->wait = false;
+    }
+}
+
+bool vm_has_stale_files(const struct vm *vm)
+{
+    return vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED && vm->claim[0].stale_resumes >= STALE_RESUMES;
+}
+
+/* ---- what it means for a VM ---- */
+
+const struct volume *vm_lost_volume(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if ((s->volume[i]->lost & NODE_BIT(node)) != 0 && vm_is_on(vm, s->volume[i])) {
+            return s->volume[i];
+        }
+    }
+    return NULL;
+}
+
+enum obs_state loss_hides(const struct state *s, const struct vm *vm, uint32_t node, enum obs_state obs)
+{
+    return obs == OBS_ABSENT && vm_lost_volume(s, vm, node) != NULL ? OBS_UNKNOWN : obs;
+}
+
+bool vm_moves_on_loss(const struct state *s, const struct vm *vm)
+{
+    return vm->set.storage_loss == VM_LOSS_DEFAULT ? s->opt.storage_loss == LOSS_MOVE
+                                                   : vm->set.storage_loss == VM_LOSS_MOVE;
+}
+
+/* Another node that is there has it, and has written to it since the loss has lasted for long. */
+static bool others_write(const struct state *s, const struct volume *v, uint32_t node)
+{
+    for (node_set left = v->written & v->online & ~NODE_BIT(node); left != 0; left &= left - 1) {
+        if (s->node[__builtin_ctzll(left) + 1].state == NODE_ONLINE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool vm_leaves_loss(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    bool leaves = false;
+
+    if (vm_is_last_copy(s, vm, NULL)) {
+        return false; /* D11: it cannot move, and a fence would lose its disk */
+    }
+    for (unsigned i = 0; i < s->volumes; i++) {
+        const struct volume *v = s->volume[i];
+
+        if ((v->lost & NODE_BIT(node)) == 0 || !vm_is_on(vm, v)) {
+            continue;
+        }
+        leaves = (v->lost_long & NODE_BIT(node)) != 0 && others_write(s, v, node);
+        if (!leaves) {
+            return false;
+        }
+    }
+    return leaves && vm_moves_on_loss(s, vm) && vm_comes_back(vm) && !vm->suspended;
+}
+
+/* ---- what it means for the node ---- */
+
+/* One at a time: another node that is lost, was fenced and is not back, or is being emptied for the same
+ * reason. */
+static const struct node *other_trouble(const struct state *s, const struct node *n)
+{
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct node *m = state_node(s, id);
+        const struct op *o = m != NULL ? state_op(s, m->op) : NULL;
+
+        if (m != NULL && m != n &&
+            ((m->state != NODE_ONLINE && m->state != NODE_OFFLINE) ||
+             (m->state == NODE_OFFLINE && m->fenced) ||
+             (o != NULL && o->kind == OP_DRAIN && (o->flags & EVF_LOSS) != 0))) {
+            return m;
+        }
+    }
+    return NULL;
+}
+
+/* S2: the others are a majority of all without it. */
+static bool keeps_quorum(const struct state *s, const struct node *n)
+{
+    const struct volume *v = state_volume(s, s->witness.volume);
+    unsigned all = s->witness.index != 0, left = all;
+
+    if (v != NULL && (v->online & ~NODE_BIT(n->id)) == 0) {
+        left = 0; /* A12: nobody else has the witness */
+    }
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        all += s->node[id].id != 0;
+        left += s->node[id].id != 0 && id != n->id && s->node[id].state == NODE_ONLINE;
+    }
+    return 2 * left > all;
+}
+
+/* A VM that a fence of the node would cost its memory, though its owner does not want that, or it could go
+ * on. */
+static bool is_spared(const struct state *s, const struct vm *vm, const struct node *n, bool fence,
+                      char why[TEXT_SIZE])
+{
+    const struct volume *v = vm_claim(vm, n->id) != NULL ? vm_lost_volume(s, vm, n->id) : NULL;
+
+    if (vm_claim(vm, n->id) == NULL || vm_leaves_loss(s, vm, n->id) || (v == NULL && !fence)) {
+        return false;
+    }
+    text_format(
+        why, TEXT_SIZE,
+        v == NULL
+            ? "VM '%s' is still on the node"
+            : "fencing the node would also stop VM '%s', which is waiting there for its volume to return",
+        vm->name);
+    return true;
+}
+
+bool node_is_dispensable(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+{
+    const struct node *other = other_trouble(s, n);
+
+    if (state_fences_of(s, n->id) == 0) {
+        text_format(why, TEXT_SIZE, "the node has no fence device");
+    } else if (!fence_is_possible(s, n->id)) {
+        (void)fence_node_unverified(s, n->id, why);
+    } else if (other != NULL) {
+        text_format(why, TEXT_SIZE, "VMs are moved off only one failing node at a time, and node '%s' is %s",
+                    other->name,
+                    other->state == NODE_ONLINE    ? "being drained"
+                    : other->state == NODE_OFFLINE ? "still offline after fencing"
+                                                   : node_state_text(s, other));
+    } else if (!keeps_quorum(s, n)) {
+        text_format(why, TEXT_SIZE, "the other nodes would lose quorum if the node were fenced (S2)");
+    } else {
+        return true;
+    }
+    return false;
+}
+
+bool loss_allows(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE])
+{
+    if (s->disarm.index != 0) {
+        text_format(why, TEXT_SIZE, "high availability is paused (N4)");
+    } else if (n->state != NODE_ONLINE) {
+        text_format(why, TEXT_SIZE, "the node is %s", node_state_text(s, n));
+    } else if (!node_is_dispensable(s, n, why)) {
+        return false;
+    } else if (fence && s->level < EXCLUSIVE_MOVE_LEVEL && node_holds_mounts(s, n->id)) {
+        text_format(why, TEXT_SIZE, "an exclusive volume may be mounted on the node (D5)");
+    } else {
+        for (unsigned i = 0; i < s->vms; i++) {
+            if (is_spared(s, s->vm[i], n, fence, why)) {
+                return false;
+            }
+        }
+        return true;
+    }
+    return false;
+}
+
+/* ---- in words ---- */
+
+void loss_say(const struct state *s, const struct volume *v, uint32_t node, char out[TEXT_SIZE])
+{
+    unsigned vms = 0, moving = 0;
+    char names[VMS_NAMED * (NAME_SIZE + 4) + 32] = "";
+    size_t len = 0;
+
+    for (unsigned i = 0; i < s->vms; i++) {
+        const struct vm *vm = s->vm[i];
+
+        if (vm_claim(vm, node) == NULL || !vm_is_on(vm, v)) {
+            continue;
+        }
+        moving += vm_moves_on_loss(s, vm);
+        if (vms++ < VMS_NAMED) {
+            len += (size_t)snprintf(names + len, sizeof names - len, "%s'%s'", len ? ", " : "", vm->name);
+        }
+    }
+    if (vms > VMS_NAMED) {
+        (void)snprintf(names + len, sizeof names - len, " and %u more", vms - VMS_NAMED);
+    }
+    if (vms == 0) {
+        text_format(out, TEXT_SIZE, "no VM on that node uses the volume");
+        return;
+    }
+    text_format(out, TEXT_SIZE, "VM%s %s %s stalled on that node%s", vms == 1 ? "" : "s", names,
+                vms == 1 ? "is" : "are",
+                moving == 0     ? " until the volume is available again (storage_loss=wait)"
+                : moving == vms ? " and will be moved if the outage continues (storage_loss=move)"
+                                : "; VMs with storage_loss=move will be moved if the outage continues");
+}

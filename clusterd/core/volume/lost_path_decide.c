@@ -1,0 +1,479 @@
+/*
+ * decide/lost_path.c - VMs whose node has lost its way to their volume (D8): they wait, move live, or the
+ * node is emptied of all others and fenced.
+ */
+#include "core/exclusive/exclusive_move.h"
+#include "core/vm/images.h"
+#include "core/volume/lost_path.h"
+#include "core/op/op.h"
+#include "core/placement/impl.h"
+#include "core/site/site.h"
+
+#include <string.h>
+
+#include "common/units.h"
+
+#define LIVE_TRIES 2 /* another target each time */
+
+/* ---- one VM ---- */
+
+/* Of the moves away from there that were begun for this loss, those that have failed. */
+static unsigned live_tries(const struct state *s, const struct vm *vm, uint32_t node, node_set *tried)
+{
+    const struct volume *v = vm_lost_volume(s, vm, node);
+    unsigned tries = 0;
+
+    *tried = 0;
+    for (unsigned i = 0; i < s->ops && v != NULL; i++) {
+        const struct op *o = &s->op[i];
+
+        if (o->kind == OP_LIVE && o->from == node && o->id > v->lost_at[node] && o->tries > 0 &&
+            (o->flags & EVF_LOSS) != 0 && strcmp(o->subject, vm->name) == 0) {
+            *tried |= o->tried;
+            tries++;
+        }
+    }
+    return tries;
+}
+
+/* L2: it is not only that nothing has been tried yet. */
+static bool may_move_live(const struct state *s, const struct vm *vm, uint32_t node, node_set *tried)
+{
+    const struct claim *c = vm_claim(vm, node);
+    unsigned tries = live_tries(s, vm, node, tried);
+
+    if (vm->fixed[0] != '\0' || vm_stuck_live(vm) != NULL || vm->set.migration == MIG_NONE ||
+        vm->set.migration == MIG_QUICK || tries >= LIVE_TRIES) {
+        return false;
+    }
+    if (s->level >= EXCLUSIVE_MOVE_LEVEL && vm_exclusive(s, vm) != NULL) {
+        return false; /* D13: a stalled VM cannot take its exclusive volume along */
+    }
+    return c->obs != OBS_UNKNOWN || (tries == 0 && vm->unclear_looks < UNCLEAR_LOOKS_STOP);
+}
+
+static void note_waits(struct decide *d, const struct vm *vm, const struct volume *v, uint32_t node)
+{
+    const char *name = decide_node_name(d, node);
+
+    if (!vm_moves_on_loss(d->s, vm)) {
+        decide_note(d,
+                    "node '%s' has lost access to volume '%s'; with storage_loss=wait, the VM resumes "
+                    "automatically when access returns (D8)",
+                    name, v->name);
+    } else if ((v->lost_long & NODE_BIT(node)) == 0 && loss_fences_failed(d->s, v, node) != 0) {
+        decide_note(d,
+                    "node '%s' has lost access to volume '%s', and fencing the node failed; will retry "
+                    "automatically (D8)",
+                    name, v->name);
+    } else if ((v->lost_long & NODE_BIT(node)) == 0) {
+        decide_note(d,
+                    "node '%s' has lost access to volume '%s'; if this lasts for %s, the VM will be moved to "
+                    "another node (storage_loss_ms, D8)",
+                    name, v->name, duration_text(d->s->opt.storage_loss_ms).text);
+    } else {
+        decide_note(d,
+                    "node '%s' has lost access to volume '%s'; the VM is not moved because no other node is "
+                    "known to have write access (D8)",
+                    name, v->name);
+    }
+}
+
+static void move_live(struct decide *d, const struct vm *vm, const struct volume *v, uint32_t from,
+                      node_set tried)
+{
+    struct place p = {.avoid = NODE_BIT(from), .tried = tried, .need_room = true};
+    char why[TEXT_SIZE], text[TEXT_SIZE];
+    struct event *e;
+    bool soon = false;
+    uint32_t to = place_choose(d, vm, &p, &soon, why);
+
+    if (to == 0 && tried != 0) { /* none is left but those where it has failed */
+        p.tried = 0;
+        to = place_choose(d, vm, &p, &soon, why);
+    }
+    if (to == 0) {
+        decide_note(d, "node '%s' has lost access to volume '%s', and the VM cannot be moved: %.200s (D8)",
+                    decide_node_name(d, from), v->name, why);
+        return;
+    }
+    place_take(d, vm, to);
+    text_format(text, sizeof text,
+                "node '%s' has lost access to volume '%s', which other nodes can still write to "
+                "(storage_loss=move); %.200s (D8)",
+                decide_node_name(d, from), v->name, why);
+    e = decide_emit_begin(d, vm, OP_LIVE, 0, from, to, text);
+    if (e != NULL) {
+        e->flags = EVF_LOSS;
+    }
+}
+
+static const struct vm *empties(struct decide *d, const struct node *n);
+
+bool decide_loss(struct decide *d, const struct vm *vm)
+{
+    uint32_t node = vm->claims == 1 ? vm->claim[0].node : 0;
+    const struct volume *v = node != 0 ? vm_lost_volume(d->s, vm, node) : NULL;
+    node_set tried;
+
+    if (v == NULL || vm->wanted != WANT_RUNNING || vm->suspended) {
+        return false;
+    }
+    if (!vm_leaves_loss(d->s, vm, node)) {
+        note_waits(d, vm, v, node);
+        /* Its disk is tried now and then: what is mounted there may work all the same. But a QEMU that hangs
+         * in its kernel can move no more. */
+        return vm->wait || vm_moves_on_loss(d->s, vm);
+    }
+    if (decide_paused(d)) {
+        return true;
+    }
+    if (!may_move_live(d->s, vm, node, &tried)) {
+        (void)empties(d, &d->s->node[node]);
+    } else if (vm->wait) {
+        decide_note(d, "%s; will retry automatically", vm->error);
+    } else {
+        move_live(d, vm, v, node, tried);
+    }
+    return true;
+}
+
+/*
+ * A resume has failed since the volume works again: QEMU cannot go on with the files that it has open, and
+ * nothing reaches the storage by them. That it has them open keeps the volume from being mounted anew.
+ */
+bool decide_dead_mount(struct decide *d, const struct vm *vm)
+{
+    uint32_t node = vm->claim[0].node;
+    char why[TEXT_SIZE];
+    struct event *e;
+
+    if (vm->conflicts == 0 || vm->claim[0].obs != OBS_PAUSED || !vm_comes_back(vm) || decide_paused(d)) {
+        return false;
+    }
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(d->s, vm->disk[i]);
+
+        if (v == NULL || (v->dead & NODE_BIT(node)) == 0) {
+            continue;
+        }
+        text_format(why, sizeof why,
+                    "the mount of volume '%s' on node '%s' is stale, so the VM's open files are unusable; "
+                    "the cluster stops and restarts the VM (D8)",
+                    v->name, decide_node_name(d, node));
+        e = decide_emit_begin(d, vm, OP_STOP, 0, node, 0, why);
+        if (e != NULL) {
+            e->flags = EVF_FORCE;
+        }
+        return true;
+    }
+    return false;
+}
+
+/*
+ * D8: after an expired lease the NFS client marks QEMU's locks as lost, and every read or write through its
+ * open files fails from then on. The volume works, so only a new QEMU helps. It starts like any other, once
+ * this one is known to be gone (C1).
+ */
+bool decide_stale_files(struct decide *d, const struct vm *vm)
+{
+    const struct claim *c = &vm->claim[0];
+    char why[TEXT_SIZE];
+    struct event *e;
+
+    if (vm->claims != 1 || c->obs != OBS_PAUSED || c->stale_resumes == 0 || vm->wanted != WANT_RUNNING ||
+        vm->suspended || vm_may_be_at_site(vm) || vm_is_last_copy(d->s, vm, NULL) /* D11 */) {
+        return false;
+    }
+    if (!vm_comes_back(vm) || (!vm_has_stale_files(vm) && vm->restarts >= vm->set.restart_limit)) {
+        if (!vm->wait || decide_node_op(d, c->node, OP_DRAIN) != NULL) {
+            return false; /* the resume is tried again */
+        }
+        decide_note(
+            d,
+            "the VM gets I/O errors on node '%s' although the storage works; the VM's %s setting prevents an "
+            "automatic restart; restart it manually: clusterctl vm stop --force %s && clusterctl vm start %s",
+            decide_node_name(d, c->node), vm->set.priority == PRIO_NONE ? "priority=none" : "restart_limit",
+            vm->name, vm->name);
+        return true;
+    }
+    if (!vm_has_stale_files(vm) || vm->wait || decide_paused(d)) {
+        return false;
+    }
+    text_format(why, sizeof why,
+                "the VM gets I/O errors on node '%s' although the storage works and has free space (typical "
+                "of lost NFS locks); the VM is stopped and restarted (D8)",
+                decide_node_name(d, c->node));
+    e = decide_emit_begin(d, vm, OP_STOP, 0, c->node, 0, why);
+    if (e != NULL) {
+        e->flags = EVF_FORCE;
+    }
+    return true;
+}
+
+/* ---- its node ---- */
+
+static bool has_long_loss(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if ((s->volume[i]->lost_long & NODE_BIT(node)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The first VM that nothing but a fence of the node brings elsewhere; NULL: none. */
+static const struct vm *stuck_on(const struct state *s, uint32_t node)
+{
+    node_set tried;
+
+    for (unsigned i = 0; i < s->vms && has_long_loss(s, node); i++) {
+        const struct vm *vm = s->vm[i];
+        const struct job *j = state_job(s, vm->job);
+
+        if (vm_claim(vm, node) != NULL && (j == NULL || j->kind == JOB_PROBE) &&
+            vm_leaves_loss(s, vm, node) && !may_move_live(s, vm, node, &tried)) {
+            return vm;
+        }
+    }
+    return NULL;
+}
+
+bool members_suffice(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
+{
+    int all = __builtin_popcountll(d->w->members) + d->w->witness;
+    int left = __builtin_popcountll(d->w->members & d->w->present & ~d->w->unstored & ~NODE_BIT(node)) +
+               d->w->witness;
+
+    text_format(why, TEXT_SIZE, "the remaining nodes would lose quorum (S2)");
+    return 2 * left > all;
+}
+
+/* L2: for this loss an operator has called it off. */
+static bool is_called_off(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    const struct volume *v = vm_lost_volume(s, vm, node);
+
+    for (unsigned i = 0; i < s->ops && v != NULL; i++) {
+        const struct op *o = &s->op[i];
+
+        if (o->kind == OP_DRAIN && o->cancel && o->node == node && (o->flags & EVF_LOSS) != 0 &&
+            o->id >= v->lost_at[node]) {
+            text_format(why, TEXT_SIZE,
+                        "an operator cancelled the automatic fencing (to fence it manually: clusterctl node "
+                        "fence %s)",
+                        s->node[node].name);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool alone, char why[TEXT_SIZE])
+{
+    const struct place p = {.avoid = NODE_BIT(node), .need_room = true, .alone = alone};
+    struct usage before = d->used;
+    node_set live_closed = d->live_closed;
+    bool fit = true, soon = false;
+    char reason[TEXT_SIZE];
+
+    d->live_closed = 0; /* after the fence they start cold, so a node without live migration can take them */
+    for (unsigned i = 0; i < d->s->vms && fit; i++) {
+        const struct vm *vm = d->s->vm[i];
+        uint32_t to;
+
+        if (vm_claim(vm, node) == NULL || !leaves(d->s, vm, node)) {
+            continue;
+        }
+        to = place_choose(d, vm, &p, &soon, reason);
+        fit = to != 0;
+        if (fit) {
+            d->used.mib[to] += place_need_mib(d->s, vm);
+            d->used.cpus[to] += vm->cpus;
+        } else {
+            text_format(why, TEXT_SIZE, "VM '%s' could not be restarted on another node: %.250s", vm->name,
+                        reason);
+        }
+    }
+    d->used = before;
+    d->live_closed = live_closed;
+    return fit;
+}
+
+/* D5: the VM cannot leave the node, because a stalled VM keeps their exclusive volume there. */
+static bool is_tied_to_stalled(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+{
+    struct volume_group g;
+
+    volume_group_of(s, vm_exclusive(s, vm), &g);
+    for (unsigned i = 0; i < s->vms && g.volumes > 0; i++) {
+        const struct vm *other = s->vm[i];
+
+        if (other != vm && vm_claim(other, node) != NULL && vm_lost_volume(s, other, node) != NULL &&
+            volume_group_has(&g, other)) {
+            text_format(why, TEXT_SIZE,
+                        "fencing would also stop VM '%s', which shares an exclusive volume with VM '%s'",
+                        vm->name, other->name);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* All others can leave it. drain: the one that runs, or would. */
+static bool others_can_leave(struct decide *d, const struct op *drain, bool *rest, char why[TEXT_SIZE])
+{
+    char note[TEXT_SIZE];
+    bool noting = d->noting;
+
+    *rest = false;
+    for (unsigned i = 0; i < d->s->vms; i++) {
+        const struct vm *vm = d->s->vm[i];
+
+        if (vm_claim(vm, drain->node) == NULL || vm_leaves_loss(d->s, vm, drain->node)) {
+            continue;
+        }
+        if (is_tied_to_stalled(d->s, vm, drain->node, why)) {
+            return false;
+        }
+        *rest = d->noting = true;
+        memcpy(note, d->note, sizeof note);
+        if (drain_blocked(d, vm, drain)) {
+            text_format(why, TEXT_SIZE, "fencing would also stop VM '%s': %.250s", vm->name, d->note);
+            d->noting = noting;
+            return false;
+        }
+        d->noting = noting;
+        memcpy(d->note, note, sizeof note);
+    }
+    return true;
+}
+
+static bool is_possible(struct decide *d, const struct vm *stuck, const struct op *drain, bool *rest,
+                        char why[TEXT_SIZE])
+{
+    const struct node *n = &d->s->node[drain->node];
+    const struct op fence = {.kind = OP_DRAIN, .node = n->id, .blocked = "shutdown"};
+    bool volumes_move = d->s->level >= EXCLUSIVE_MOVE_LEVEL, possible;
+
+    if (!members_suffice(d, n->id, why) || is_called_off(d->s, stuck, n->id, why) ||
+        !loss_allows(d->s, n, false, why)) {
+        return false;
+    }
+    /* Placement offers an exclusive volume on another node only during a drain. */
+    d->assumed = volumes_move ? &fence : NULL;
+    possible = vms_fit_elsewhere(d, n->id, vm_leaves_loss, false, why);
+    d->assumed = volumes_move ? drain : NULL;
+    possible = possible && others_can_leave(d, drain, rest, why);
+    d->assumed = NULL;
+    return possible;
+}
+
+/* The drain is unmounting an exclusive volume. VMs that have left may be paused until then, and a fence that
+ * fails would keep them so. */
+static bool awaits_unmount(const struct state *s, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        const struct volume *v = s->volume[i];
+
+        if ((v->held & ~v->failed & NODE_BIT(node)) != 0 && exclusive_user(s, v, node) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct event *emit(struct decide *d, enum op_kind kind, uint32_t node, const char *vm,
+                          const char *then)
+{
+    struct event *e = decide_emit(
+        d, EV_OP_BEGIN,
+        "VM '%s' cannot be live-migrated off node '%s', which has lost access to its volume; %s (D8)", vm,
+        decide_node_name(d, node), then);
+
+    if (e != NULL) {
+        e->num = kind;
+        e->node = node;
+        e->flags = EVF_LOSS;
+    }
+    return e;
+}
+
+static struct op drain_for_loss(uint32_t node)
+{
+    return (struct op){.kind = OP_DRAIN, .node = node, .blocked = "wait", .flags = EVF_LOSS};
+}
+
+/* The VM for whose sake the node is to be emptied now; NULL: none, or the note says what is in the way. */
+static const struct vm *empties(struct decide *d, const struct node *n)
+{
+    const struct op would = drain_for_loss(n->id);
+    const struct vm *stuck = stuck_on(d->s, n->id);
+    char why[TEXT_SIZE];
+    bool rest;
+
+    if (stuck == NULL || n->state != NODE_ONLINE) {
+        return NULL;
+    }
+    if (n->op != 0) {
+        decide_note(d,
+                    "VM '%s' has lost its storage and cannot be live-migrated; to restart it elsewhere, its "
+                    "node will be fenced after all other VMs have left (D8)",
+                    stuck->name);
+    } else if (!is_possible(d, stuck, &would, &rest, why)) {
+        decide_note(
+            d, "VM '%s' cannot be live-migrated off the node, and the node is not being fenced: %.250s (D8)",
+            stuck->name, why);
+    } else {
+        return stuck;
+    }
+    return NULL;
+}
+
+void decide_loss_of_node(struct decide *d, const struct node *n)
+{
+    const struct vm *stuck = empties(d, n);
+
+    d->nodes_wait |= has_long_loss(d->s, n->id);
+    if (stuck != NULL) {
+        (void)emit(d, OP_DRAIN, n->id, stuck->name,
+                   "the node's other VMs will be moved off, and then the node will be fenced");
+    }
+}
+
+void loss_drain_next(struct decide *d, const struct op *drain)
+{
+    const struct node *n = state_node(d->s, drain->node);
+    const struct vm *stuck = n != NULL && n->state == NODE_ONLINE ? stuck_on(d->s, n->id) : NULL;
+    char why[TEXT_SIZE];
+    bool rest;
+
+    if (stuck == NULL) {
+        decide_op_end(
+            d, drain, OPS_FAILED,
+            n == NULL || n->state != NODE_ONLINE
+                ? "the node was lost during the drain; its VMs are handled by failover instead"
+                : "fencing is no longer needed to move a VM that lost its storage off the node (D8)");
+    } else if (!is_possible(d, stuck, drain, &rest, why)) {
+        decide_op_end(d, drain, OPS_FAILED, why);
+    } else if (!rest && !awaits_unmount(d->s, n->id) && loss_allows(d->s, n, true, why)) {
+        (void)emit(d, OP_FENCE, n->id, stuck->name,
+                   "all VMs left on the node have lost their storage, so the node is fenced to restart them "
+                   "elsewhere");
+    }
+}
+
+bool loss_fence_is_blocked(const struct state *s, const struct world *w, const struct node *n,
+                           char why[TEXT_SIZE])
+{
+    const struct op would = drain_for_loss(n->id);
+    const struct vm *stuck = n->state == NODE_ONLINE && n->op == 0 ? stuck_on(s, n->id) : NULL;
+    struct decide d;
+    bool rest, blocked;
+
+    decide_init(&d, s, w, NULL);
+    blocked = stuck != NULL && !is_possible(&d, stuck, &would, &rest, why);
+    decide_fini(&d);
+    return blocked;
+}

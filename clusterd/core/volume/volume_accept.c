@@ -1,0 +1,190 @@
+/* volume_accept.c - which storage is accepted as a volume: at a mount, or by an operator's command (D9). */
+#include "core/volume/volume_identity.h"
+
+#include <string.h>
+
+#include "core/vm/images.h"
+#include "core/op/op.h"
+
+/* ---- mounts ---- */
+
+bool identity_is_news(const struct volume *v, const struct event *e)
+{
+    return (!v->id.has_nonce && event_get(e, "has_nonce") != NULL) ||
+           (v->id.storage[0] == '\0' && event_get(e, "storage_id") != NULL);
+}
+
+void identity_learn(struct apply *a, struct volume *v)
+{
+    if (a->s->level < IDENTITY_LEVEL) {
+        return;
+    }
+    if (!v->id.has_nonce && event_get(a->e, "has_nonce") != NULL) {
+        v->id.has_nonce = true;
+        state_touch(a->s, NULL);
+    }
+    if (v->id.storage[0] == '\0') {
+        text_copy(v->id.storage, sizeof v->id.storage, event_get(a->e, "storage_id"));
+    }
+}
+
+bool identity_accepts(const struct volume *v, const struct job *j)
+{
+    return j->kind == JOB_VOLUME_START && (v->id.accepted & NODE_BIT(j->node)) != 0 &&
+           j->id > v->id.accepted_at;
+}
+
+/* The storage that this node sees is the volume from now on. All other nodes are verified against it. */
+static void take_as_is(struct volume *v, uint32_t node)
+{
+    nonce_abandon_round(v);
+    v->id.current = 0;
+    v->id.disputed = v->id.full = false;
+    v->id.accepted = 0;
+    v->id.storage[0] = '\0';
+    v->id.unverified = v->id.has_nonce ? v->online & ~NODE_BIT(node) : 0;
+    v->id.different &= ~NODE_BIT(node);
+    v->wait = v->failed = 0;
+    v->error[0] = '\0';
+}
+
+static void mounted(struct apply *a, struct volume *v, const struct job *j, bool first)
+{
+    bool accepted = identity_accepts(v, j);
+
+    identity_forget(v, j->node);
+    if (volume_is_exclusive(v)) {
+        v->id.different = 0; /* the other nodes are checked when they mount it next */
+    }
+    if (accepted) {
+        take_as_is(v, j->node);
+        images_accept_volume(a->s, v);
+        volume_retry_starts(a, v);
+    }
+    identity_learn(a, v);
+    v->id.owner[0] = '\0';
+    if (v->id.has_nonce && !first && !accepted) {
+        v->id.unverified |= NODE_BIT(j->node);
+    }
+}
+
+static void mount_failed(struct apply *a, struct volume *v, const struct job *j)
+{
+    node_set bit = NODE_BIT(j->node);
+
+    if (identity_accepts(v, j)) {
+        v->id.accepted &= ~bit; /* the operator's decision was about the storage as it was then */
+    }
+    v->id.different &= ~bit;
+    v->id.different |= event_get(a->e, "different") != NULL ? bit : 0;
+    if (event_get(a->e, "owner") != NULL) {
+        text_copy(v->id.owner, sizeof v->id.owner, event_get(a->e, "owner"));
+    }
+}
+
+void identity_job_ended(struct apply *a, struct volume *v, const struct job *j, bool first)
+{
+    node_set bit = NODE_BIT(j->node), different = v->id.different & bit;
+
+    if (a->s->level < IDENTITY_LEVEL) {
+        return;
+    }
+    if (a->e->num == 0 && (v->online & bit) != 0) {
+        mounted(a, v, j, first);
+    } else if (j->kind == JOB_VOLUME_START) {
+        mount_failed(a, v, j);
+    } else if ((v->online & bit) == 0) {
+        identity_forget(v, j->node);
+        v->id.different |= different;
+    }
+}
+
+bool identity_is_other_storage(const struct event *e)
+{
+    const char *different = event_get(e, "different");
+
+    return different != NULL && strcmp(different, "empty") != 0;
+}
+
+/* ---- volume accept ---- */
+
+/* A VM that would be cut off from its disks if the storage of that node became the volume. */
+static const struct vm *runs_elsewhere(const struct state *s, const struct volume *v, uint32_t node)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        if ((vm_claim_set(s->vm[i]) & volume_verified(v) & ~NODE_BIT(node)) != 0 && vm_is_on(s->vm[i], v)) {
+            return s->vm[i];
+        }
+    }
+    return NULL;
+}
+
+static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
+{
+    const char *holder = a->s->node[node_set_first(volume_verified(v))].name;
+    const struct vm *vm = node != 0 ? runs_elsewhere(a->s, v, node) : NULL;
+
+    if (node == 0 || (volume_verified(v) & NODE_BIT(node)) != 0 ||
+        ((v->id.different | v->online) & NODE_BIT(node)) == 0) {
+        (void)reject(
+            a, RC_REFUSED,
+            "%s different storage at the location of volume '%s', so there is no new storage to accept",
+            a->e->to != 0 ? "the given node does not see" : "no node sees", v->name);
+        advise(a, "check the state of the volume: clusterctl volume show %s", v->name);
+        return RC_REFUSED;
+    }
+    if (v->id.disputed && a->e->to == 0) {
+        (void)reject(a, RC_REFUSED, "the nodes see different storage for volume '%s'", v->name);
+        advise(a, "specify the node that sees the correct storage: clusterctl volume accept %s --node NODE",
+               v->name);
+    } else if (volume_verified(v) != 0 && a->e->to == 0) {
+        (void)reject(a, RC_REFUSED,
+                     "node '%s' still sees the original storage of volume '%s', so you must choose which "
+                     "storage to use",
+                     holder, v->name);
+        advise(a,
+               "to keep the original storage, mount it on node '%s'; to switch all nodes to the new storage: "
+               "clusterctl volume accept %s --node %s",
+               a->s->node[node].name, v->name, a->s->node[node].name);
+    } else if (vm != NULL) {
+        (void)reject(a, RC_REFUSED,
+                     "VM '%s' is running on the original storage of volume '%s', which would be replaced",
+                     vm->name, v->name);
+        advise(a, "stop the VM first: clusterctl vm stop %s", vm->name);
+    }
+    return a->out->rc;
+}
+
+/* The node that has it mounted; otherwise the one where the operator has typed the command, if possible. */
+static uint32_t default_node(const struct volume *v, uint32_t origin)
+{
+    node_set nodes = (v->id.different & v->online) != 0 ? v->id.different & v->online : v->id.different;
+
+    return origin != 0 && (nodes & NODE_BIT(origin)) != 0 ? origin : node_set_first(nodes);
+}
+
+int cmd_volume_accept(struct apply *a)
+{
+    struct volume *v = state_volume(a->s, a->e->subject);
+    uint32_t node = a->e->to;
+
+    if (v == NULL || v->removing) {
+        return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
+    }
+    if (node == 0) {
+        node = default_node(v, a->e->origin);
+    }
+    if (check_accept(a, v, node) != 0) {
+        return a->out->rc;
+    }
+    if ((v->online & NODE_BIT(node)) != 0) {
+        take_as_is(v, node);
+        images_accept_volume(a->s, v);
+        volume_retry_starts(a, v);
+    } else {
+        v->id.accepted = NODE_BIT(node);
+        v->id.accepted_at = a->index;
+        v->wait = volume_is_exclusive(v) ? v->failed & ~NODE_BIT(node) : v->wait & ~NODE_BIT(node);
+    }
+    return 0;
+}

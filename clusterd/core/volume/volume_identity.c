@@ -1,0 +1,166 @@
+/* volume_identity.c - which nodes may use a volume (D9). */
+#include "core/volume/volume_identity.h"
+
+#include "core/storage_move/copy.h"
+#include "core/exclusive/exclusive_move.h"
+#include "core/op/op.h"
+
+node_set volume_verified(const struct volume *v)
+{
+    return v->online & ~v->id.unverified & ~v->id.different;
+}
+
+node_set volume_usable(const struct volume *v)
+{
+    return volume_verified(v) & ~v->id.unknown;
+}
+
+bool volume_is_being_verified(const struct volume *v, uint32_t node)
+{
+    node_set waiting = v->online & v->id.unverified & ~v->id.unknown & ~v->id.different;
+
+    return (waiting & NODE_BIT(node)) != 0 && !v->id.disputed && nonce_writer(v) != 0;
+}
+
+const struct volume *vm_volume_being_verified(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (v != NULL && volume_is_being_verified(v, node)) {
+            return v;
+        }
+    }
+    return NULL;
+}
+
+bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[TEXT_SIZE])
+{
+    if ((v->online & NODE_BIT(node)) == 0) {
+        text_format(why, TEXT_SIZE, "volume '%s' is not online on the node%s%s", v->name,
+                    v->error[0] ? ": " : "", v->error);
+        return ((v->wait | v->failed) & NODE_BIT(node)) == 0;
+    }
+    if ((v->id.different & NODE_BIT(node)) != 0) {
+        text_format(why, TEXT_SIZE,
+                    "the node sees different storage for volume '%s' than the cluster has on record (D9)",
+                    v->name);
+    } else if (v->id.disputed) {
+        text_format(
+            why, TEXT_SIZE,
+            "the nodes see different storage for volume '%s', and it is unknown which is correct (D9)",
+            v->name);
+    } else if (!volume_is_being_verified(v, node)) {
+        text_format(why, TEXT_SIZE, "cannot confirm that the node sees the shared storage of volume '%s': %s",
+                    v->name, v->id.error);
+    } else {
+        text_format(why, TEXT_SIZE,
+                    "the cluster is still checking that the node sees the shared storage of volume '%s' (D9)",
+                    v->name);
+    }
+    return volume_is_being_verified(v, node);
+}
+
+const struct volume *copy_unverified_volume(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if ((volume_verified(s->volume[i]) & NODE_BIT(node)) == 0 && copy_is_on(vm->copy, s->volume[i])) {
+            return s->volume[i];
+        }
+    }
+    return NULL;
+}
+
+bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x, uint32_t y)
+{
+    node_set both = NODE_BIT(x) | NODE_BIT(y);
+
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(s, vm->disk[i]);
+
+        if (v == NULL || (volume_verified(v) & both) != both || (volume_has_files(v) && v->id.current == 0)) {
+            return false;
+        }
+    }
+    return s->level >= IDENTITY_LEVEL;
+}
+
+bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < s->volumes; i++) {
+        if ((s->volume[i]->id.different & NODE_BIT(node)) != 0 && vm_is_on(vm, s->volume[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The job's agent looks up files of the VM by path, and would find them on whatever is mounted then. */
+static bool job_opens(const struct job *j, const struct vm *vm, const struct volume *v)
+{
+    if (j->kind == JOB_START || j->kind == JOB_RESTORE || j->kind == JOB_TAKE_OVER) {
+        return vm_is_on(vm, v);
+    }
+    return (j->kind == JOB_MIRROR || j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS ||
+            j->kind == JOB_DELETE) &&
+           copy_is_on(vm->copy, v);
+}
+
+const struct vm *volume_being_opened(const struct state *s, const struct volume *v, uint32_t node)
+{
+    for (unsigned i = 0; i < s->jobs && s->level >= IDENTITY_LEVEL && v->id.has_nonce; i++) {
+        const struct job *j = &s->job[i];
+        const struct vm *vm =
+            j->node == node && job_row(j->kind)->subject == OF_VM ? state_vm(s, j->subject) : NULL;
+
+        if (vm != NULL && job_opens(j, vm, v)) {
+            return vm;
+        }
+    }
+    return NULL;
+}
+
+const struct volume *copy_delays_mount(const struct state *s, const struct job *j)
+{
+    const struct vm *vm = j->kind == JOB_MIRROR || j->kind == JOB_COPY ? state_vm(s, j->subject) : NULL;
+
+    for (unsigned i = 0; vm != NULL && i < s->volumes && s->level >= IDENTITY_LEVEL; i++) {
+        const struct volume *v = s->volume[i];
+
+        if (v->id.has_nonce && (v->online & NODE_BIT(j->node)) == 0 && job_opens(j, vm, v)) {
+            return v;
+        }
+    }
+    return NULL;
+}
+
+bool volume_awaits_arrival(const struct state *s, const struct volume *v, uint32_t node)
+{
+    for (unsigned i = 0; i < s->vms && v->id.has_nonce; i++) {
+        const struct claim *c = vm_claim(s->vm[i], node);
+
+        if (c != NULL && c->from != 0 && vm_is_on(s->vm[i], v)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
+{
+    for (unsigned i = 0; i < vm->disks; i++) {
+        const struct volume *v = vm_volume(a->s, vm->disk[i]);
+
+        if (v != NULL && volume_is_exclusive(v) && exclusive_comes_along(a, vm)) {
+            continue; /* D13: it is checked before the VM resumes */
+        }
+        /* D9: the VM could start from a copy of its disks. A copy may still be mounted where the volume
+         * failed. */
+        if (v != NULL && ((v->id.has_nonce ? ~volume_usable(v) : v->id.different) & NODE_BIT(node)) != 0) {
+            return reject(a, RC_REFUSED,
+                          "node '%s' has not confirmed that it sees the shared storage of volume '%s' (D9)",
+                          a->s->node[node].name, v->name);
+        }
+    }
+    return 0;
+}

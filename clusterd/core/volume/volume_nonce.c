@@ -1,0 +1,358 @@
+/* volume_nonce.c - the rounds in which the nonce of a volume is replaced and read back (D9). */
+#include "core/volume/volume_identity.h"
+
+#include "core/op/op.h"
+
+uint32_t nonce_writer(const struct volume *v)
+{
+    node_set mounted = v->online & ~v->id.different;
+
+    if (!v->id.has_nonce || v->removing) {
+        return 0;
+    }
+    /* D9: an unverified node may have mounted a fresh copy. It writes only when no node is verified. */
+    if (volume_verified(v) != 0) {
+        return node_set_first(volume_usable(v));
+    }
+    return v->id.disputed && __builtin_popcountll(mounted) < 2 ? 0 : node_set_first(mounted & ~v->id.unknown);
+}
+
+/* The nodes whose read can still decide the open round. A verified node is awaited even if its last read
+ * failed: otherwise a writer on a copy would confirm its own nonce. */
+static node_set awaited(const struct volume *v)
+{
+    node_set readers = volume_verified(v) | (v->online & v->id.eligible & ~v->id.unknown);
+
+    return readers & ~v->id.dissent & ~NODE_BIT(v->id.writer);
+}
+
+bool nonce_is_due(const struct volume *v)
+{
+    node_set waiting = v->online & v->id.unverified & ~v->id.unknown & ~v->id.different;
+
+    if (v->id.writer == 0) {
+        return (waiting & ~v->id.eligible) != 0 || (v->id.current == 0 && !v->id.full);
+    }
+    return v->id.written && ((waiting & ~v->id.eligible) != 0 || awaited(v) == 0);
+}
+
+uint64_t nonce_expected(const struct volume *v, uint32_t node)
+{
+    node_set others;
+
+    if (v->id.writer == 0 || v->id.writer == node || !v->id.written) {
+        return v->id.current;
+    }
+    /* One verified reader is enough unless it disagrees, so a round has three entries in any cluster. */
+    others = volume_usable(v) & ~NODE_BIT(v->id.writer);
+    return (awaited(v) & NODE_BIT(node)) != 0 &&
+                   ((others & NODE_BIT(node)) == 0 || node == node_set_first(others) || v->id.dissent != 0)
+               ? v->id.pending
+               : v->id.current;
+}
+
+static bool confirms(const struct volume *v, uint32_t node, uint64_t found)
+{
+    return v->id.writer != 0 && v->id.writer != node && v->id.written && found >= v->id.pending;
+}
+
+/* D9: the nonce was announced after the node had mounted the volume, and is current now. */
+static bool verifies(const struct volume *v, uint32_t node, uint64_t found)
+{
+    return (v->id.unverified & v->id.eligible & NODE_BIT(node)) != 0 && v->id.current >= v->id.pending &&
+           found >= v->id.current;
+}
+
+bool nonce_is_news(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found)
+{
+    node_set bit = NODE_BIT(node);
+
+    if (found < expected) {
+        return ((v->id.different | v->id.dissent) & bit) == 0 || (v->id.unknown & bit) != 0;
+    }
+    return ((v->id.unknown | v->id.different) & bit) != 0 || confirms(v, node, found) ||
+           verifies(v, node, found);
+}
+
+static void close_round(struct volume *v)
+{
+    v->id.writer = 0;
+    v->id.written = false;
+    v->id.dissent = 0;
+}
+
+void nonce_abandon_round(struct volume *v)
+{
+    close_round(v);
+    v->id.eligible = 0;
+}
+
+void identity_forget(struct volume *v, uint32_t node)
+{
+    node_set others = ~NODE_BIT(node);
+
+    v->id.unverified &= others;
+    v->id.different &= others;
+    v->id.unknown &= others;
+    v->id.eligible &= others;
+    v->id.dissent &= others;
+    if (v->id.writer == node) {
+        nonce_abandon_round(v);
+    }
+}
+
+/* The volume is not marked as lost on the node: different storage never moves a VM or fences a node. */
+void identity_differs(struct apply *a, struct volume *v, uint32_t node)
+{
+    node_set bit = NODE_BIT(node);
+
+    if (volume_is_exclusive(v)) { /* D5: it stays mounted, and keeps its claim */
+        identity_forget(v, node);
+    } else {
+        volume_forget(v, node);
+        v->wait |= bit;
+        v->failed |= bit;
+    }
+    v->id.different |= bit;
+    text_format(v->error, sizeof v->error, "node '%s' sees different storage at '%s'", a->s->node[node].name,
+                v->source);
+    alarm_raise(a, "%s (D9)", v->error);
+    state_touch(a->s, NULL);
+}
+
+static void make_current(struct volume *v)
+{
+    v->id.current = v->id.pending;
+    v->id.unverified &= ~NODE_BIT(v->id.writer);
+    v->id.disputed = false;
+    close_round(v);
+}
+
+/* Ends the round when no second node has found the written nonce and none is left to look for it. */
+static void settle(struct apply *a, struct volume *v)
+{
+    uint32_t writer = v->id.writer, dissenter = node_set_first(v->id.dissent);
+
+    if (writer == 0 || !v->id.written || awaited(v) != 0) {
+        return;
+    }
+    if (__builtin_popcountll(v->id.dissent) > 1) {
+        identity_differs(a, v, writer);
+    } else if (dissenter != 0) {
+        /* D9: one against one. Either node may have the copy, so no VM starts until two nodes agree again or
+         * an operator decides. */
+        make_current(v);
+        v->id.unverified |= NODE_BIT(writer);
+        v->id.eligible = 0;
+        v->id.disputed = true;
+        identity_differs(a, v, dissenter);
+    } else if (v->id.disputed) {
+        nonce_abandon_round(v);
+    } else {
+        make_current(v);
+    }
+}
+
+static int on_announce(struct apply *a, struct volume *v)
+{
+    if (a->e->node != nonce_writer(v)) {
+        return reject(
+            a, RC_REFUSED,
+            "the node was not chosen to start the check that all nodes see the same storage for volume '%s'",
+            v->name);
+    }
+    close_round(v);
+    v->id.writer = a->e->node;
+    v->id.pending++;
+    v->id.eligible = v->online & ~v->id.different;
+    return 0;
+}
+
+static bool is_its_round(const struct apply *a, const struct volume *v)
+{
+    return v->id.writer == a->e->node && v->id.pending == a->e->index;
+}
+
+static void on_read(struct apply *a, struct volume *v)
+{
+    uint32_t node = a->e->node;
+    node_set bit = NODE_BIT(node);
+    uint64_t expected = a->e->index, found = a->e->id;
+
+    v->id.unknown &= ~bit;
+    /* `expected` was on the storage before the read began. A later nonce may not have been. */
+    if (found < expected && found < v->id.current) {
+        identity_differs(a, v, node);
+    } else if (found < expected && v->id.written && expected == v->id.pending) {
+        if ((v->id.unverified & bit) != 0 && (volume_verified(v) & NODE_BIT(v->id.writer)) != 0) {
+            identity_differs(a, v, node);
+        } else {
+            v->id.dissent |= bit;
+        }
+    } else if (found >= v->id.current) {
+        if ((v->id.different & bit) != 0) {
+            v->id.different &= ~bit;
+            v->id.unverified |= bit;
+            v->error[0] = '\0';
+        }
+        if (confirms(v, node, found)) {
+            make_current(v);
+        }
+        if (verifies(v, node, found)) {
+            v->id.unverified &= ~bit;
+        }
+    }
+}
+
+static void on_written(struct apply *a, struct volume *v)
+{
+    if (a->e->id < v->id.current) {
+        identity_differs(a, v, a->e->node);
+    } else if (a->e->id > v->id.pending) {
+        /* The storage has nonces that this journal does not know, after a forced quorum or because the volume
+         * was added again. A copy may have them too, so the next round begins above them. */
+        v->id.pending = a->e->id;
+        nonce_abandon_round(v);
+    } else {
+        v->id.written = true;
+        v->id.full = false;
+    }
+}
+
+/* Without a new nonce the current one has to do: a full volume must not keep its VMs from starting. */
+static void on_full(struct volume *v)
+{
+    v->id.unverified &= v->id.disputed ? ~(node_set)0 : ~v->id.eligible;
+    v->id.full = true;
+    nonce_abandon_round(v);
+}
+
+static void on_unknown(struct apply *a, struct volume *v)
+{
+    v->id.unknown |= NODE_BIT(a->e->node);
+    text_copy(v->id.error, sizeof v->id.error, a->e->text != NULL ? a->e->text : "no reason given");
+    if (v->id.writer == a->e->node && !v->id.written) {
+        nonce_abandon_round(v);
+    }
+}
+
+void volume_retry_starts(struct apply *a, const struct volume *v)
+{
+    for (unsigned i = 0; i < a->s->vms; i++) {
+        struct vm *vm = a->s->vm[i];
+
+        if (vm->claims == 0 && vm->wait && vm->wanted == WANT_RUNNING && vm_is_on(vm, v)) {
+            vm->tries = 0;
+            vm->wait = false;
+        }
+    }
+}
+
+static int apply_step(struct apply *a, struct volume *v)
+{
+    switch ((enum nonce_step)a->e->num) {
+    case NONCE_ANNOUNCE:
+        return on_announce(a, v);
+    case NONCE_WRITTEN:
+    case NONCE_FULL:
+        if (!is_its_round(a, v)) {
+            return reject(a, RC_REFUSED,
+                          "the report is out of date, because this check of shared access to volume '%s' has "
+                          "already ended",
+                          v->name);
+        }
+        if (a->e->num == NONCE_WRITTEN) {
+            on_written(a, v);
+        } else {
+            on_full(v);
+        }
+        break;
+    case NONCE_READ:
+        on_read(a, v);
+        break;
+    case NONCE_UNKNOWN:
+        on_unknown(a, v);
+        break;
+    case NONCE_REMOUNTED:
+        volume_forget(v, a->e->node); /* it is started again there, and verified like any new mount */
+        break;
+    case NONCE_STEPS:
+        break;
+    }
+    settle(a, v);
+    return 0;
+}
+
+int apply_volume_nonce(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct volume *v = state_volume(a->s, e->subject);
+    struct volume_identity before;
+    node_set usable, online;
+
+    a->out->routine = true;
+    if (v == NULL || !v->id.has_nonce || e->node != e->origin || (v->online & NODE_BIT(e->node)) == 0 ||
+        e->num >= NONCE_STEPS || (e->num == NONCE_REMOUNTED && volume_is_exclusive(v))) {
+        return reject(a, RC_REFUSED, "volume '%s' is not online on node %u", e->subject, e->node);
+    }
+    if (e->num == NONCE_REMOUNTED && (v->busy & NODE_BIT(e->node)) != 0) {
+        return reject(a, RC_BUSY, "volume '%s' is busy on node %u", e->subject, e->node);
+    }
+    before = v->id;
+    online = v->online;
+    usable = volume_usable(v);
+    if (apply_step(a, v) != 0) {
+        return a->out->rc;
+    }
+    if ((volume_usable(v) & ~usable) != 0 && usable == 0) {
+        volume_retry_starts(a, v);
+    }
+    a->out->routine = online == v->online && before.different == v->id.different &&
+                      before.unknown == v->id.unknown && before.disputed == v->id.disputed;
+    if (!a->out->routine || volume_usable(v) != usable) {
+        state_touch(a->s, NULL);
+    }
+    return 0;
+}
+
+int apply_volume_unverified(struct apply *a)
+{
+    struct volume *v = state_volume(a->s, a->e->subject);
+    uint32_t node = a->e->node;
+
+    if (v == NULL || !v->id.has_nonce || node == 0 || (v->online & ~v->id.different & NODE_BIT(node)) == 0) {
+        return reject(a, RC_REFUSED, "volume '%s' is not online on node %u", a->e->subject, node);
+    }
+    identity_forget(v, node);
+    v->id.unverified |= NODE_BIT(node);
+    v->id.unknown |= NODE_BIT(node);
+    text_copy(v->id.error, sizeof v->id.error, "the node cannot write its journal");
+    settle(a, v);
+    return 0;
+}
+
+void describe_nonce(const struct event *e, const char *node, char *out, size_t size)
+{
+    if (e->num == NONCE_UNKNOWN) {
+        text_format(out, size, "cannot confirm that node '%s' sees the shared storage of volume '%s': %s",
+                    node, e->subject, e->text != NULL ? e->text : "no reason given");
+    } else if (e->num == NONCE_REMOUNTED) {
+        text_format(out, size, "a different file system was mounted at the path of volume '%s' on node '%s'",
+                    e->subject, node);
+    } else if (e->num == NONCE_ANNOUNCE || e->num == NONCE_FULL) {
+        text_format(out, size,
+                    "node '%s' %s a new test value to volume '%s' (used to verify that all nodes see the "
+                    "same storage)",
+                    node, e->num == NONCE_FULL ? "has no free space to write" : "is about to write",
+                    e->subject);
+    } else if (e->id < e->index) {
+        text_format(out, size,
+                    "node '%s' read test value %llu from volume '%s' while verifying shared access, but "
+                    "expected %llu",
+                    node, (unsigned long long)e->id, e->subject, (unsigned long long)e->index);
+    } else {
+        text_format(out, size,
+                    "node '%s' read test value %llu from volume '%s' while verifying shared access", node,
+                    (unsigned long long)e->id, e->subject);
+    }
+}
