@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "adapters/store.h"
+#include "adapters/store/store.h"
 #include "common/rc.h"
 #include "core/core.h"
 #include "journal/journal.h"

@@ -24,7 +24,7 @@
 #include "host/read.h"
 #include "pki/pki.h"
 
-#define MARK_BLOCK 4096 /* clusterd/adapters/mark.c: two slots, each in a block of its own */
+#define MARK_BLOCK 4096 /* clusterd/adapters/store/mark.c: two slots, each in a block of its own */
 
 /* ---- addresses ---- */
 

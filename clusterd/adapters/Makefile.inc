@@ -1,38 +1,42 @@
 # What connects the shell with the world. Linked by the daemon and by the unit tests.
 noinst_LIBRARIES += libadapters.a
 libadapters_a_SOURCES = \
-	clusterd/adapters/addresses.c clusterd/adapters/addresses.h \
-	clusterd/adapters/child.c clusterd/adapters/child.h \
 	clusterd/adapters/conf.c clusterd/adapters/conf.h \
 	clusterd/adapters/conf_text.c clusterd/adapters/conf_text.h \
+	clusterd/adapters/corosync/corosync.c clusterd/adapters/corosync/corosync.h \
+	clusterd/adapters/corosync/corosync_info.c \
+	clusterd/adapters/corosync/device_section.c clusterd/adapters/corosync/device_section.h \
+	clusterd/adapters/corosync/members.c clusterd/adapters/corosync/members.h \
+	clusterd/adapters/corosync/nodelist.c clusterd/adapters/corosync/nodelist.h \
+	clusterd/adapters/corosync/quorum_device.c clusterd/adapters/corosync/quorum_device.h \
+	clusterd/adapters/corosync/section.c clusterd/adapters/corosync/section.h \
 	clusterd/adapters/crashes.c clusterd/adapters/crashes.h \
-	clusterd/adapters/corosync.c clusterd/adapters/corosync.h clusterd/adapters/corosync_info.c \
-	clusterd/adapters/db.c clusterd/adapters/db.h \
-	clusterd/adapters/device_section.c clusterd/adapters/device_section.h \
-	clusterd/adapters/floating.c clusterd/adapters/floating.h \
-	clusterd/adapters/history.c clusterd/adapters/history.h clusterd/adapters/history_read.c \
 	clusterd/adapters/host.c clusterd/adapters/host.h \
 	clusterd/adapters/log.c clusterd/adapters/log.h \
-	clusterd/adapters/mark.c clusterd/adapters/mark.h \
-	clusterd/adapters/members.c clusterd/adapters/members.h \
-	clusterd/adapters/neighbors.c clusterd/adapters/neighbors.h \
-	clusterd/common/netlink.c clusterd/common/netlink.h \
-	clusterd/adapters/nodelist.c clusterd/adapters/nodelist.h \
-	clusterd/adapters/program.c clusterd/adapters/program.h \
-	clusterd/adapters/quorum_device.c clusterd/adapters/quorum_device.h \
-	clusterd/adapters/rows.c clusterd/adapters/rows.h \
-	clusterd/adapters/run_secrets.c clusterd/adapters/run_secrets.h \
-	clusterd/adapters/runner.c clusterd/adapters/runner.h \
-	clusterd/adapters/section.c clusterd/adapters/section.h \
-	clusterd/adapters/standby.c clusterd/adapters/standby.h \
-	clusterd/adapters/store.c clusterd/adapters/store.h clusterd/adapters/store_history.c \
-	clusterd/adapters/store_impl.h clusterd/adapters/store_read.c \
-	clusterd/adapters/telling.c clusterd/adapters/telling.h \
+	clusterd/adapters/net/addresses.c clusterd/adapters/net/addresses.h \
+	clusterd/adapters/net/floating.c clusterd/adapters/net/floating.h \
+	clusterd/adapters/net/neighbors.c clusterd/adapters/net/neighbors.h \
+	clusterd/adapters/runner/child.c clusterd/adapters/runner/child.h \
+	clusterd/adapters/runner/program.c clusterd/adapters/runner/program.h \
+	clusterd/adapters/runner/run_secrets.c clusterd/adapters/runner/run_secrets.h \
+	clusterd/adapters/runner/runner.c clusterd/adapters/runner/runner.h \
+	clusterd/adapters/runner/standby.c clusterd/adapters/runner/standby.h \
+	clusterd/adapters/runner/telling.c clusterd/adapters/runner/telling.h \
+	clusterd/adapters/store/db.c clusterd/adapters/store/db.h \
+	clusterd/adapters/store/history.c clusterd/adapters/store/history.h \
+	clusterd/adapters/store/history_read.c \
+	clusterd/adapters/store/mark.c clusterd/adapters/store/mark.h \
+	clusterd/adapters/store/rows.c clusterd/adapters/store/rows.h \
+	clusterd/adapters/store/store.c clusterd/adapters/store/store.h \
+	clusterd/adapters/store/store_history.c \
+	clusterd/adapters/store/store_impl.h \
+	clusterd/adapters/store/store_read.c \
 	clusterd/adapters/ticker.c clusterd/adapters/ticker.h \
 	clusterd/adapters/userspace.c \
 	clusterd/adapters/watch.c clusterd/adapters/watch.h \
+	clusterd/adapters/watchdog.c clusterd/adapters/watchdog.h \
 	clusterd/adapters/witness_disk.c clusterd/adapters/witness_disk.h \
-	clusterd/adapters/watchdog.c clusterd/adapters/watchdog.h
+	clusterd/common/netlink.c clusterd/common/netlink.h
 libadapters_a_CFLAGS = $(AM_CFLAGS) $(GLIB_CFLAGS) $(QB_CFLAGS) $(SQLITE_CFLAGS) \
 	$(CPG_CFLAGS) $(QUORUM_CFLAGS) $(CMAP_CFLAGS) $(VOTEQUORUM_CFLAGS)
 libadapters_a_CPPFLAGS = $(AM_CPPFLAGS) $(clusterd_paths)

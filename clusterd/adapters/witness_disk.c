@@ -1,6 +1,6 @@
 #include "adapters/witness_disk.h"
 
-#include "adapters/child.h"
+#include "adapters/runner/child.h"
 #include "common/rc.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "adapters/nodelist.h"
+#include "adapters/corosync/nodelist.h"
 
 #define URI_SIZE 512
 #define HOST_MS  24000 /* clusterctl waits for an answer a little longer */

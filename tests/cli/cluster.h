@@ -4,7 +4,7 @@
 
 #include <glib.h>
 
-#include "adapters/store.h"
+#include "adapters/store/store.h"
 #include "domain/machine.h"
 #include "shell/shell.h"
 #include "shell/shell_impl.h"

@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "service/request.h"
-#include "adapters/store.h"
+#include "adapters/store/store.h"
 #include "shell/shell.h"
 
 #define HOSTS 3

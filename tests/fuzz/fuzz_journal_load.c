@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "adapters/rows.h"
+#include "adapters/store/rows.h"
 #include "journal/internal.h"
 #include "journal/journal.h"
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "adapters/device_section.h"
-#include "adapters/nodelist.h"
+#include "adapters/corosync/device_section.h"
+#include "adapters/corosync/nodelist.h"
 
 static const struct member_node members[] = {
     {1, "node1", "10.0.0.1"}, {2, "", ""}, {3, "node3", "10.0.0.3,fd00::3"}, {64, "node64", "10.0.0.64"}};

@@ -3,7 +3,7 @@
  * how long it is. Progress, reason and output come within their bounds and as valid UTF-8. The source itself
  * is included: what reads the streams is its own affair.
  */
-#include "clusterd/adapters/program.c"
+#include "clusterd/adapters/runner/program.c"
 
 #include <assert.h>
 

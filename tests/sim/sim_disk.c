@@ -100,7 +100,7 @@ static void disk_transaction(struct disk *d, const struct journal *j, const stru
     disk_trim(d, p->trim_to);
 }
 
-/* As adapters/store.c: an index that has only grown is written behind, within half a second. */
+/* As adapters/store/store.c: an index that has only grown is written behind, within half a second. */
 static void mark_flush(struct disk *d, bool now)
 {
     if (d->mark_due_at != 0 && (now || sim.now >= d->mark_due_at)) {

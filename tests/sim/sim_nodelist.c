@@ -1,10 +1,10 @@
 /*
  * Whom each corosync knows. It reads its host's corosync.conf as it starts, and when one of its ring asks all
- * of them to (corosync-cfgtool -R); clusterd writes that file (as adapters/members.c does), and an operator
- * copies it to a host that is new. Two hear each other where each knows the other. Where some of them do not,
- * no ring lasts: who hears both sides is asked to join by either (net_clash()).
+ * of them to (corosync-cfgtool -R); clusterd writes that file (as adapters/corosync/members.c does), and an
+ * operator copies it to a host that is new. Two hear each other where each knows the other. Where some of
+ * them do not, no ring lasts: who hears both sides is asked to join by either (net_clash()).
  */
-#include "adapters/members.h"
+#include "adapters/corosync/members.h"
 #include "sim.h"
 
 #define LEAD_US   (500 * MS)

@@ -5,8 +5,8 @@
 #ifndef TESTS_UNIT_STORE_KIT_H
 #define TESTS_UNIT_STORE_KIT_H
 
-#include "adapters/mark.h"
-#include "adapters/store.h"
+#include "adapters/store/mark.h"
+#include "adapters/store/store.h"
 
 #include <limits.h>
 #include <setjmp.h>

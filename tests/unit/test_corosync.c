@@ -2,7 +2,7 @@
  * test_corosync.c - what of corosync's word the shell is told, and in which order; which configurations are
  * none to be safe with.
  */
-#include "adapters/corosync.h"
+#include "adapters/corosync/corosync.h"
 #include "common/rc.h"
 #include "tests/unit/corosync_double.h"
 

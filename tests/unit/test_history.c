@@ -3,7 +3,7 @@
 #include "common/rc.h"
 #include "tests/unit/store_kit.h"
 
-#include "adapters/history.h"
+#include "adapters/store/history.h"
 
 #include <stdio.h>
 #include <signal.h>

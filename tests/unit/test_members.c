@@ -2,8 +2,8 @@
  * test_members.c - corosync is kept in step with the members: the votes that it is told to expect, and what
  * becomes of its tools. votequorum is a double here, which refuses as that of corosync 3.1.7 does.
  */
-#include "adapters/members.h"
-#include "adapters/program.h"
+#include "adapters/corosync/members.h"
+#include "adapters/runner/program.h"
 
 #include <corosync/votequorum.h>
 #include <glib.h>

@@ -1,5 +1,5 @@
 /* The nodelist of corosync.conf: kept in step with the members, all else as it was (A9). */
-#include "adapters/nodelist.h"
+#include "adapters/corosync/nodelist.h"
 #include "common/rc.h"
 
 #include <fcntl.h>

@@ -2,9 +2,9 @@
  * test_quorum_device.c - corosync counts the disk witness (A12): the section in its file, and what the thread
  * says to votequorum, which is a double here.
  */
-#include "adapters/device_section.h"
-#include "adapters/nodelist.h"
-#include "adapters/quorum_device.h"
+#include "adapters/corosync/device_section.h"
+#include "adapters/corosync/nodelist.h"
+#include "adapters/corosync/quorum_device.h"
 #include "common/rc.h"
 
 #include <corosync/votequorum.h>

@@ -2,7 +2,7 @@
  * test_runner.c - agents as they are found in the field: they fail, hang, flood, print garbage, leave
  * children.
  */
-#include "adapters/runner.h"
+#include "adapters/runner/runner.h"
 #include "common/rc.h"
 
 #include <errno.h>

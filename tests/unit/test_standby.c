@@ -2,7 +2,7 @@
  * test_standby.c - fence agents that wait before their fence is committed: they are told nothing, and never
  * see the end of an empty input, which means `reboot` to them.
  */
-#include "adapters/runner.h"
+#include "adapters/runner/runner.h"
 
 #include <fcntl.h>
 #include <glib.h>

@@ -5,7 +5,7 @@
 #include "common/rc.h"
 #include "tests/unit/store_kit.h"
 
-#include "adapters/history.h"
+#include "adapters/store/history.h"
 
 #include <fcntl.h>
 #include <sched.h>

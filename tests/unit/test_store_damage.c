@@ -2,7 +2,7 @@
  * test_store_damage.c - damaged files of the store: as they were, or noticed; never something else (A10).
  */
 #include "common/rc.h"
-#include "adapters/history.h"
+#include "adapters/store/history.h"
 #include "tests/unit/store_kit.h"
 
 #include <dirent.h>

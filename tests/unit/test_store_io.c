@@ -5,7 +5,7 @@
 #include "common/rc.h"
 #include "tests/unit/store_kit.h"
 
-#include "adapters/db.h"
+#include "adapters/store/db.h"
 
 #include <errno.h>
 #include <sqlite3.h>

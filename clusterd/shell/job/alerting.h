@@ -2,7 +2,8 @@
  * alerting.h - a job that tells people of a notice, by an alert's program (core/alert/alert.h).
  *
  * What the program is told are variables of its environment: CLUSTERD_…, and CRM_alert_… as Pacemaker's alert
- * agents know them. The runner makes a JSON object of the former, which it can read (adapters/telling.h).
+ * agents know them. The runner makes a JSON object of the former, which it can read
+ * (adapters/runner/telling.h).
  */
 #ifndef CLUSTERD_SHELL_ALERTING_H
 #define CLUSTERD_SHELL_ALERTING_H

@@ -1,4 +1,4 @@
-#include "adapters/db.h"
+#include "adapters/store/db.h"
 
 #include "common/rc.h"
 

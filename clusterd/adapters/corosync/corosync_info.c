@@ -1,7 +1,7 @@
 /* corosync_info.c - what corosync's configuration says, and what clusterd cannot be safe with. */
-#include "adapters/corosync.h"
+#include "adapters/corosync/corosync.h"
 
-#include "adapters/device_section.h"
+#include "adapters/corosync/device_section.h"
 #include "common/rc.h"
 
 #include <corosync/cmap.h>

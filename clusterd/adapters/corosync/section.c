@@ -1,4 +1,4 @@
-#include "adapters/section.h"
+#include "adapters/corosync/section.h"
 
 #include "common/rc.h"
 

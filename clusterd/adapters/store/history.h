@@ -9,7 +9,7 @@
 #ifndef CLUSTERD_ADAPTERS_HISTORY_H
 #define CLUSTERD_ADAPTERS_HISTORY_H
 
-#include "adapters/db.h"
+#include "adapters/store/db.h"
 #include "ports/ports.h"
 
 #define HISTORY_DB          "history.db"

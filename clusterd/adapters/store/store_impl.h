@@ -5,10 +5,10 @@
 #ifndef CLUSTERD_ADAPTERS_STORE_IMPL_H
 #define CLUSTERD_ADAPTERS_STORE_IMPL_H
 
-#include "adapters/history.h"
-#include "adapters/mark.h"
-#include "adapters/rows.h"
-#include "adapters/store.h"
+#include "adapters/store/history.h"
+#include "adapters/store/mark.h"
+#include "adapters/store/rows.h"
+#include "adapters/store/store.h"
 
 struct store {
     char dir[PATH_MAX];

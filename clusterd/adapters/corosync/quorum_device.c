@@ -1,6 +1,6 @@
-#include "adapters/quorum_device.h"
+#include "adapters/corosync/quorum_device.h"
 
-#include "adapters/device_section.h"
+#include "adapters/corosync/device_section.h"
 #include "adapters/log.h"
 
 #include <corosync/votequorum.h>

@@ -7,7 +7,7 @@
 #ifndef CLUSTERD_ADAPTERS_ROWS_H
 #define CLUSTERD_ADAPTERS_ROWS_H
 
-#include "adapters/db.h"
+#include "adapters/store/db.h"
 #include "common/buf.h"
 #include "journal/journal.h"
 

@@ -1,7 +1,7 @@
-#include "adapters/nodelist.h"
+#include "adapters/corosync/nodelist.h"
 
-#include "adapters/device_section.h"
-#include "adapters/section.h"
+#include "adapters/corosync/device_section.h"
+#include "adapters/corosync/section.h"
 #include "common/rc.h"
 #include "core/state.h"
 

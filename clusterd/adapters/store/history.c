@@ -1,4 +1,4 @@
-#include "adapters/history.h"
+#include "adapters/store/history.h"
 
 #include "common/rc.h"
 

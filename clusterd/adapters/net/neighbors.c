@@ -1,4 +1,4 @@
-#include "adapters/neighbors.h"
+#include "adapters/net/neighbors.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

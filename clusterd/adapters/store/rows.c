@@ -1,4 +1,4 @@
-#include "adapters/rows.h"
+#include "adapters/store/rows.h"
 
 #include "common/rc.h"
 

@@ -1,4 +1,4 @@
-#include "adapters/child.h"
+#include "adapters/runner/child.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
-#include "adapters/program.h"
+#include "adapters/runner/program.h"
 
-#include "adapters/child.h"
-#include "adapters/runner.h"
+#include "adapters/runner/child.h"
+#include "adapters/runner/runner.h"
 #include "common/buf.h"
 #include "common/rc.h"
 #include "core/core.h"

@@ -1,4 +1,4 @@
-#include "adapters/run_secrets.h"
+#include "adapters/runner/run_secrets.h"
 
 #include <glib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "adapters/corosync.h"
+#include "adapters/corosync/corosync.h"
 
 #include "adapters/log.h"
 #include "common/rc.h"

@@ -1,10 +1,10 @@
-#include "adapters/members.h"
+#include "adapters/corosync/members.h"
 
-#include "adapters/device_section.h"
+#include "adapters/corosync/device_section.h"
 #include "adapters/log.h"
-#include "adapters/nodelist.h"
-#include "adapters/program.h"
-#include "adapters/quorum_device.h"
+#include "adapters/corosync/nodelist.h"
+#include "adapters/runner/program.h"
+#include "adapters/corosync/quorum_device.h"
 #include "common/rc.h"
 #include "core/state.h"
 

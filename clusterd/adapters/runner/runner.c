@@ -1,9 +1,9 @@
-#include "adapters/runner.h"
+#include "adapters/runner/runner.h"
 
-#include "adapters/program.h"
-#include "adapters/run_secrets.h"
-#include "adapters/standby.h"
-#include "adapters/telling.h"
+#include "adapters/runner/program.h"
+#include "adapters/runner/run_secrets.h"
+#include "adapters/runner/standby.h"
+#include "adapters/runner/telling.h"
 #include "common/rc.h"
 
 #include <dirent.h>

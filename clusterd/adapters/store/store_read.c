@@ -1,4 +1,4 @@
-#include "adapters/store_impl.h"
+#include "adapters/store/store_impl.h"
 
 #include "common/rc.h"
 

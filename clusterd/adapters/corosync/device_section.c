@@ -1,6 +1,6 @@
-#include "adapters/device_section.h"
+#include "adapters/corosync/device_section.h"
 
-#include "adapters/section.h"
+#include "adapters/corosync/section.h"
 #include "common/rc.h"
 
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef CLUSTERD_ADAPTERS_STANDBY_H
 #define CLUSTERD_ADAPTERS_STANDBY_H
 
-#include "adapters/program.h"
+#include "adapters/runner/program.h"
 
 #define STANDBY_MAX 8     /* wait at a time, … */
 #define STANDBY_MS  30000 /* … and for so long: a daemon that is gone has restart_grace_ms to come back */

@@ -1,6 +1,6 @@
-#include "adapters/mark.h"
+#include "adapters/store/mark.h"
 
-#include "adapters/db.h"
+#include "adapters/store/db.h"
 #include "common/buf.h"
 #include "common/rc.h"
 

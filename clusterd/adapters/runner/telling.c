@@ -1,4 +1,4 @@
-#include "adapters/telling.h"
+#include "adapters/runner/telling.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "adapters/standby.h"
+#include "adapters/runner/standby.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "adapters/addresses.h"
+#include "adapters/net/addresses.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>

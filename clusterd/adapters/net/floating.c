@@ -1,10 +1,10 @@
-#include "adapters/floating.h"
+#include "adapters/net/floating.h"
 
 #include <glib.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "adapters/neighbors.h"
+#include "adapters/net/neighbors.h"
 #include "common/netlink.h"
 #include "common/rc.h"
 

@@ -1,5 +1,5 @@
 /* history_read.c - what the audit trail is asked for. */
-#include "adapters/history.h"
+#include "adapters/store/history.h"
 
 #include "common/rc.h"
 
