@@ -2,37 +2,37 @@
 
 noinst_LIBRARIES += libreplica.a
 libreplica_a_SOURCES = \
-	agents/replica/address.c agents/replica/address.h \
-	agents/replica/boot_test.c agents/replica/boot_test.h \
-	agents/replica/capture.c agents/replica/capture.h \
-	agents/replica/clock.h \
-	agents/replica/compatibility.c agents/replica/compatibility.h \
-	agents/replica/cycle.c agents/replica/cycle.h \
-	agents/replica/cycle_impl.h \
-	agents/replica/definition.c agents/replica/definition.h \
-	agents/replica/delta.c agents/replica/delta.h \
-	agents/replica/delta_format.h \
-	agents/replica/disk.c agents/replica/disk.h \
-	agents/replica/failover_request.c agents/replica/failover_request.h \
-	agents/replica/firmware_disks.c agents/replica/firmware_disks.h \
-	agents/replica/marks.c agents/replica/marks.h \
-	agents/replica/message.c agents/replica/message.h \
-	agents/replica/notes.c agents/replica/notes.h \
+	agents/replica/delta/delta.c agents/replica/delta/delta.h \
+	agents/replica/delta/delta_format.h \
+	agents/replica/delta/disk.c agents/replica/delta/disk.h \
+	agents/replica/failover/address.c agents/replica/failover/address.h \
+	agents/replica/failover/boot_test.c agents/replica/failover/boot_test.h \
+	agents/replica/failover/compatibility.c agents/replica/failover/compatibility.h \
+	agents/replica/failover/switchover.c agents/replica/failover/switchover.h \
+	agents/replica/protocol/clock.h \
+	agents/replica/protocol/failover_request.c agents/replica/protocol/failover_request.h \
+	agents/replica/protocol/message.c agents/replica/protocol/message.h \
+	agents/replica/protocol/notes.c agents/replica/protocol/notes.h \
+	agents/replica/protocol/wire.c agents/replica/protocol/wire.h \
+	agents/replica/protocol/work.c agents/replica/protocol/work.h \
 	agents/replica/receive.c agents/replica/receive.h \
-	agents/replica/schedule.c agents/replica/schedule.h \
-	agents/replica/send.c agents/replica/send.h \
-	agents/replica/source.c agents/replica/source.h \
-	agents/replica/spool.c agents/replica/spool.h \
-	agents/replica/store.c agents/replica/store.h \
-	agents/replica/store_apply.c \
-	agents/replica/store_copy.c \
-	agents/replica/store_impl.h \
-	agents/replica/store_switchover.c \
-	agents/replica/store_take.c \
-	agents/replica/switchover.c agents/replica/switchover.h \
-	agents/replica/tasks.c agents/replica/tasks.h \
-	agents/replica/wire.c agents/replica/wire.h \
-	agents/replica/work.c agents/replica/work.h
+	agents/replica/send/capture.c agents/replica/send/capture.h \
+	agents/replica/send/cycle.c agents/replica/send/cycle.h \
+	agents/replica/send/cycle_impl.h \
+	agents/replica/send/marks.c agents/replica/send/marks.h \
+	agents/replica/send/schedule.c agents/replica/send/schedule.h \
+	agents/replica/send/send.c agents/replica/send/send.h \
+	agents/replica/send/source.c agents/replica/send/source.h \
+	agents/replica/send/spool.c agents/replica/send/spool.h \
+	agents/replica/send/tasks.c agents/replica/send/tasks.h \
+	agents/replica/store/definition.c agents/replica/store/definition.h \
+	agents/replica/store/firmware_disks.c agents/replica/store/firmware_disks.h \
+	agents/replica/store/store.c agents/replica/store/store.h \
+	agents/replica/store/store_apply.c \
+	agents/replica/store/store_copy.c \
+	agents/replica/store/store_impl.h \
+	agents/replica/store/store_switchover.c \
+	agents/replica/store/store_take.c
 libreplica_a_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"'
 libreplica_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(XML_CFLAGS) $(XXHASH_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS) -pthread
 # Whoever links libreplica.a needs these, and libagents.a, libdomain.a, libpki.a and libcommon.a before them.

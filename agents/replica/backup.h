@@ -14,7 +14,7 @@
 #include <json-c/json.h>
 
 #include "common/err.h"
-#include "replica/send.h"
+#include "replica/send/send.h"
 
 #define BACKUP_KEEP 7 /* points that a new folder keeps, unless somebody says otherwise */
 

@@ -13,13 +13,13 @@
 
 #include "common/cleanup.h"
 #include "common/rc.h"
-#include "replica/clock.h"
-#include "replica/failover_request.h"
-#include "replica/notes.h"
-#include "replica/store.h"
-#include "replica/switchover.h"
-#include "replica/tasks.h"
-#include "replica/wire.h"
+#include "replica/protocol/clock.h"
+#include "replica/protocol/failover_request.h"
+#include "replica/protocol/notes.h"
+#include "replica/store/store.h"
+#include "replica/failover/switchover.h"
+#include "replica/send/tasks.h"
+#include "replica/protocol/wire.h"
 
 #define HELLO_MS   10000  /* for the handshake, and for the first message */
 #define IDLE_MS    300000 /* a source may read its disks for so long between two questions */

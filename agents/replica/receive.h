@@ -6,7 +6,7 @@
 #ifndef CLUSTERD_REPLICA_RECEIVE_H
 #define CLUSTERD_REPLICA_RECEIVE_H
 
-#include "replica/work.h"
+#include "replica/protocol/work.h"
 
 /*
  * Serves the accepted connection fd, which is taken over. RC_OK: the other side has closed it, or asked

@@ -19,14 +19,14 @@
 #include "common/call.h"
 #include "common/cleanup.h"
 #include "common/rc.h"
-#include "replica/boot_test.h"
-#include "replica/clock.h"
-#include "replica/cycle.h"
+#include "replica/failover/boot_test.h"
+#include "replica/protocol/clock.h"
+#include "replica/send/cycle.h"
 #include "replica/receive.h"
-#include "replica/schedule.h"
-#include "replica/switchover.h"
-#include "replica/tasks.h"
-#include "replica/work.h"
+#include "replica/send/schedule.h"
+#include "replica/failover/switchover.h"
+#include "replica/send/tasks.h"
+#include "replica/protocol/work.h"
 
 #define TICK_MS  2000
 #define HURRY_MS 200

@@ -18,15 +18,15 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 #include "domain/domain.h"
-#include "replica/address.h"
+#include "replica/failover/address.h"
 #include "replica/backup.h"
-#include "replica/compatibility.h"
-#include "replica/definition.h"
-#include "replica/failover_request.h"
-#include "replica/firmware_disks.h"
-#include "replica/message.h"
-#include "replica/notes.h"
-#include "replica/store_impl.h"
+#include "replica/failover/compatibility.h"
+#include "replica/store/definition.h"
+#include "replica/protocol/failover_request.h"
+#include "replica/store/firmware_disks.h"
+#include "replica/protocol/message.h"
+#include "replica/protocol/notes.h"
+#include "replica/store/store_impl.h"
 
 #define REQUEST_MAX (1u << 20) /* of a VM that is off it has the definition */
 

@@ -13,7 +13,7 @@
 int shown_run(struct cli *c, const char *action, struct json_object *request, bool (*goes_on)(struct cli *c),
               struct json_object **result, struct err *err);
 
-/* STORE_KEEP_MAX of agents/replica/store.h. Earlier releases accepted up to REPLICA_POINTS_MAX without
+/* STORE_KEEP_MAX of agents/replica/store/store.h. Earlier releases accepted up to REPLICA_POINTS_MAX without
  * keeping them, so such a number is reduced instead of refused. */
 #define POINTS_KEPT_MAX     255
 #define POINTS_LIMIT_TEXT   "a replica can keep at most %d recovery points"

@@ -1,6 +1,6 @@
 /*
  * switch.h - a VM of another site is wanted here: its own site shuts it down, sends what it has written last,
- * and gives it away (H1). agents/replica/failover_request.h says how the two hear of each other.
+ * and gives it away (H1). agents/replica/protocol/failover_request.h says how the two hear of each other.
  */
 #ifndef CLI_SWITCH_H
 #define CLI_SWITCH_H

@@ -2,7 +2,7 @@
  * to_site.h - `clusterctl vm migrate --to-site`: running VMs go to another cluster, with their memory (H1).
  *
  * The VM's replica there is made where it has none. Then that site's own command takes the VM over
- * (agents/replica/switchover.h), so one set of rules says who may start it.
+ * (agents/replica/failover/switchover.h), so one set of rules says who may start it.
  */
 #ifndef CLI_TO_SITE_H
 #define CLI_TO_SITE_H

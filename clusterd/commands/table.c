@@ -1208,7 +1208,7 @@ const struct command command_requests[] = {
              {.key = "keep"},
              {.key = "limit", .type = ARG_RATE},
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"}}},
-    /* By the program that keeps the replicas: agents/replica/work.h. */
+    /* By the program that keeps the replicas: agents/replica/protocol/work.h. */
     {.name = "replica work"},
     {.name = "replica scratch", .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}}},
     {.name = "replica live", .arg = {{.key = "vm", .type = ARG_VM}}},

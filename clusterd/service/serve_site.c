@@ -166,7 +166,7 @@ static int c_replica_remove(struct call *c, struct json_object **result)
     return fill_subject(c, result);
 }
 
-/* ---- the program that keeps them: agents/replica/work.h ---- */
+/* ---- the program that keeps them: agents/replica/protocol/work.h ---- */
 
 /* Whether some VM is replicated there, which it may want for itself (H1). */
 static bool has_ours(const struct state *s, const struct site *site)

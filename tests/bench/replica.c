@@ -25,7 +25,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "replica/cycle_impl.h"
+#include "replica/send/cycle_impl.h"
 #include "tests/replica/machine.h"
 
 #define VMS_MAX 200

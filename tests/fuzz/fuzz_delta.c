@@ -11,7 +11,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "replica/delta_format.h"
+#include "replica/delta/delta_format.h"
 
 #define DATA_MAX 70000
 

@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "replica/message.h"
+#include "replica/protocol/message.h"
 
 static void check_request(const struct request *r)
 {

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "replica/source.h"
+#include "replica/send/source.h"
 
 #define MACHINE_DISKS    2
 #define MACHINE_MONITORS 2

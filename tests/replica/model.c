@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agents/replica/disk.h"
+#include "agents/replica/delta/disk.h"
 #include "common/rc.h"
 #include "model.h"
 

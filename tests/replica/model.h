@@ -7,7 +7,7 @@
 #ifndef TESTS_REPLICA_MODEL_H
 #define TESTS_REPLICA_MODEL_H
 
-#include "agents/replica/store_impl.h"
+#include "agents/replica/store/store_impl.h"
 
 #define MODEL_DISKS  4
 #define MODEL_POINTS 200

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "common/rc.h"
-#include "replica/definition.h"
+#include "replica/store/definition.h"
 
 static const char definition[] =
     "<domain type='kvm'><name>web1</name><uuid>978a9d22-d0af-484a-8521-4dcc3eb70087</uuid><devices>"

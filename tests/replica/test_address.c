@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "replica/address.h"
+#include "replica/failover/address.h"
 
 #define DOMAIN(card)                                                                                         \
     "<domain type='kvm'><name>web1</name><devices><disk type='file' device='disk'><source file='/vol/a'/>"   \

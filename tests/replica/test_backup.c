@@ -23,8 +23,8 @@
 #include "common/rc.h"
 #include "base/files.h"
 #include "replica/backup.h"
-#include "replica/cycle_impl.h"
-#include "replica/store_impl.h"
+#include "replica/send/cycle_impl.h"
+#include "replica/store/store_impl.h"
 #include "tests/replica/machine.h"
 #include "volume/volume.h"
 

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "replica/capture.h"
+#include "replica/send/capture.h"
 #include "tests/replica/machine.h"
 
 #define MIB       (1u << 20)

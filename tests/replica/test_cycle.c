@@ -22,8 +22,8 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "replica/clock.h"
-#include "replica/cycle_impl.h"
+#include "replica/protocol/clock.h"
+#include "replica/send/cycle_impl.h"
 #include "tests/replica/machine.h"
 
 #define MIB       (1u << 20)

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "replica/delta.h"
+#include "replica/delta/delta.h"
 
 #define GIB (UINT64_C(1) << 30)
 

@@ -15,10 +15,10 @@
 
 #include "common/rc.h"
 #include "line_kit.h"
-#include "replica/notes.h"
+#include "replica/protocol/notes.h"
 #include "replica/receive.h"
-#include "replica/send.h"
-#include "replica/switchover.h"
+#include "replica/send/send.h"
+#include "replica/failover/switchover.h"
 
 #define SECRET "0123456789abcdef0123456789abcdef"
 #define UUID   "0f2a6a52-0c5c-4a0b-9d63-5a2b6a1c7e11"

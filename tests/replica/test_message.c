@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/rc.h"
-#include "replica/message.h"
+#include "replica/protocol/message.h"
 
 #define VM "\"vm\":\"0f2a6a52-0c5c-4a0b-9d63-5a2b6a1c7e11\",\"name\":\"web1\""
 

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "common/rc.h"
-#include "replica/schedule.h"
+#include "replica/send/schedule.h"
 
 #define NODES  2
 #define VMS    5

@@ -13,9 +13,9 @@
 
 #include "common/rc.h"
 #include "model.h"
-#include "replica/message.h"
-#include "replica/notes.h"
-#include "replica/boot_test.h"
+#include "replica/protocol/message.h"
+#include "replica/protocol/notes.h"
+#include "replica/failover/boot_test.h"
 
 #define MIB   (1ull << 20)
 #define ENTRY "web1-0f2a6a52-0c5c-4a0b-9d63-5a2b6a1c7e11"

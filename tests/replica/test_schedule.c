@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "common/rc.h"
-#include "replica/schedule.h"
+#include "replica/send/schedule.h"
 
 #define MINUTE 60000
 

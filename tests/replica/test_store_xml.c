@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agents/replica/store_impl.h"
+#include "agents/replica/store/store_impl.h"
 #include "common/rc.h"
 
 static const struct placed_disk disks[] = {{"vda", "/vol/r/vda.3.qcow2"}, {"sdb", "/vol/r/sdb.4.qcow2"}};

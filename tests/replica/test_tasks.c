@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "common/rc.h"
-#include "replica/tasks.h"
+#include "replica/send/tasks.h"
 
 static int begin(void **state)
 {

@@ -16,7 +16,7 @@
 #include "common/rc.h"
 #include "pki/pki.h"
 #include "line_kit.h"
-#include "replica/wire.h"
+#include "replica/protocol/wire.h"
 
 #define DEADLINE_MS 5000
 #define YEARS       (11L * 365 * 86400)

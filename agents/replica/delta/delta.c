@@ -1,0 +1,579 @@
+#include "replica/delta/delta.h"
+
+#include <ctype.h>
+#include <endian.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <xxhash.h>
+#include <zstd.h>
+
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "replica/delta/delta_format.h"
+
+#define SIZE_MAX_DISK (UINT64_C(1) << 56)
+#define CHUNK         (1u << 20) /* read or written at once; more than any record */
+
+/* ---- the head ---- */
+
+static struct hash sum_of(const void *data, size_t len)
+{
+    XXH128_hash_t h = XXH3_128bits(data, len);
+
+    return (struct hash){h.low64, h.high64};
+}
+
+void delta_put_head(struct buf *b, const struct delta_head *h)
+{
+    size_t begin = b->len, at = begin + DELTA_PREFIX;
+    struct hash sum = {0, 0};
+
+    buf_raw(b, DELTA_MAGIC, 8);
+    buf_u32(b, DELTA_VERSION);
+    buf_u32(b, 0);
+    buf_u64(b, h->point);
+    buf_u64(b, h->base);
+    buf_u64(b, (uint64_t)h->time_ms);
+    buf_u32(b, h->part);
+    buf_u8(b, h->last);
+    buf_u8(b, h->quiesced);
+    buf_u16(b, (uint16_t)h->disks);
+    for (unsigned i = 0; i < h->disks; i++) {
+        buf_str(b, h->disk[i].name);
+        buf_u64(b, h->disk[i].size);
+    }
+    buf_str(b, h->xml);
+    buf_put_u32(b, at - 4, (uint32_t)(b->len - at));
+    if (!b->failed) {
+        sum = sum_of(b->data + begin, b->len - begin);
+    }
+    buf_u64(b, sum.lo);
+    buf_u64(b, sum.hi);
+}
+
+/* How long the head is that begins so; 0: this is none of ours. *version: as it says. */
+static size_t delta_head_length(const uint8_t prefix[DELTA_PREFIX], uint32_t *version)
+{
+    struct rd r;
+    char magic[8];
+    size_t len;
+
+    rd_init(&r, prefix, DELTA_PREFIX);
+    rd_raw(&r, magic, sizeof magic);
+    *version = rd_u32(&r);
+    len = DELTA_PREFIX + (size_t)rd_u32(&r) + DELTA_SUM;
+    return memcmp(magic, DELTA_MAGIC, sizeof magic) == 0 && len <= DELTA_HEAD_MAX ? len : 0;
+}
+
+/* It becomes a part of a file's name at the target. */
+static bool is_name(const char *s)
+{
+    if (*s == '\0' || *s == '.') {
+        return false;
+    }
+    while (isalnum((unsigned char)*s) || *s == '-' || *s == '_' || *s == '.') {
+        s++;
+    }
+    return *s == '\0';
+}
+
+static bool get_disk(struct rd *r, struct delta_head *h, unsigned i)
+{
+    struct delta_disk *d = &h->disk[i];
+
+    rd_str(r, d->name, sizeof d->name);
+    d->size = rd_u64(r);
+    for (unsigned k = 0; k < i; k++) {
+        if (strcmp(h->disk[k].name, d->name) == 0) {
+            return false;
+        }
+    }
+    return is_name(d->name) && d->size <= SIZE_MAX_DISK;
+}
+
+static bool get_flag(struct rd *r, bool *out)
+{
+    uint8_t v = rd_u8(r);
+
+    *out = v == 1;
+    return v <= 1;
+}
+
+/* False: the head is damaged, or says what cannot be. */
+static bool delta_get_head(const void *data, size_t len, struct delta_head *h)
+{
+    struct hash is = sum_of(data, len - DELTA_SUM), sum;
+    struct rd r;
+    bool ok;
+
+    memset(h, 0, sizeof *h);
+    rd_init(&r, (const uint8_t *)data + len - DELTA_SUM, DELTA_SUM);
+    sum.lo = rd_u64(&r);
+    sum.hi = rd_u64(&r);
+    if (!hash_eq(is, sum)) {
+        return false;
+    }
+    rd_init(&r, (const uint8_t *)data + DELTA_PREFIX, len - DELTA_PREFIX - DELTA_SUM);
+    h->point = rd_u64(&r);
+    h->base = rd_u64(&r);
+    h->time_ms = (int64_t)rd_u64(&r);
+    h->part = rd_u32(&r);
+    ok = get_flag(&r, &h->last);
+    ok = get_flag(&r, &h->quiesced) && ok;
+    h->disks = rd_u16(&r);
+    ok = ok && h->disks <= DELTA_DISKS_MAX && h->point > h->base;
+    for (unsigned i = 0; ok && i < h->disks; i++) {
+        ok = get_disk(&r, h, i);
+    }
+    rd_str(&r, h->xml, sizeof h->xml);
+    return ok && rd_done(&r);
+}
+
+/* ---- records ---- */
+
+static uint64_t sum_record(const uint8_t *fields, const void *data, size_t stored)
+{
+    uint64_t seed = XXH3_64bits(fields, DELTA_RECORD - 8);
+
+    return stored > 0 ? XXH3_64bits_withSeed(data, stored, seed) : seed;
+}
+
+uint64_t delta_put_record(struct buf *b, const struct delta_record *r, const void *data)
+{
+    size_t at = b->len;
+    uint64_t sum;
+
+    buf_u8(b, r->kind);
+    buf_u8(b, r->disk);
+    buf_u16(b, 0);
+    buf_u32(b, r->len);
+    buf_u32(b, r->stored);
+    buf_u64(b, r->offset);
+    sum = b->failed ? 0 : sum_record(b->data + at, data, r->stored);
+    buf_u64(b, sum);
+    buf_raw(b, data, r->stored);
+    return sum;
+}
+
+static void delta_get_record(const uint8_t bytes[DELTA_RECORD], struct delta_record *out)
+{
+    struct rd r;
+
+    rd_init(&r, bytes, DELTA_RECORD);
+    out->kind = rd_u8(&r);
+    out->disk = rd_u8(&r);
+    (void)rd_u16(&r);
+    out->len = rd_u32(&r);
+    out->stored = rd_u32(&r);
+    out->offset = rd_u64(&r);
+    out->sum = rd_u64(&r);
+}
+
+/* data: what follows the record, as many bytes as it says. */
+static bool delta_is_sound(const uint8_t bytes[DELTA_RECORD], const void *data)
+{
+    struct delta_record r;
+
+    delta_get_record(bytes, &r);
+    return r.sum == sum_record(bytes, data, r.stored);
+}
+
+uint64_t delta_chain(uint64_t chain, uint64_t sum)
+{
+    uint64_t le = htole64(sum);
+
+    return XXH3_64bits_withSeed(&le, sizeof le, chain);
+}
+
+/* ---- writing ---- */
+
+#define LEVEL 1 /* the line is slow, but so are a hundred VMs that share a core */
+
+struct delta_writer {
+    int fd;
+    off_t head_at, at; /* where the head stands, and where the next chunk comes */
+    struct delta_head head;
+    struct buf out; /* not written yet */
+    ZSTD_CCtx *zstd;
+    char *packed; /* room for a block */
+    size_t packed_size;
+    uint64_t records, chain, changed;
+    unsigned disk; /* the next extent begins there or behind */
+    uint64_t offset;
+};
+
+void delta_abandon(struct delta_writer *w)
+{
+    if (w != NULL) {
+        (void)ZSTD_freeCCtx(w->zstd);
+        free(w->packed);
+        buf_fini(&w->out);
+        free(w);
+    }
+}
+
+static int write_at(int fd, const uint8_t *data, size_t len, off_t at, struct err *e)
+{
+    while (len > 0) {
+        ssize_t n = pwrite(fd, data, len, at);
+
+        if (n < 0 && errno == ENOSPC) {
+            return err_set(e, RC_IO, "the volume is full");
+        }
+        if (n < 0 && errno != EINTR) {
+            return err_set(e, RC_IO, "cannot write the file of changed disk blocks: %s", strerror(errno));
+        }
+        if (n > 0) {
+            data += n;
+            len -= (size_t)n;
+            at += n;
+        }
+    }
+    return RC_OK;
+}
+
+static int flush(struct delta_writer *w, struct err *e)
+{
+    int rc = w->out.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
+                           : write_at(w->fd, w->out.data, w->out.len, w->at, e);
+
+    w->at += (off_t)w->out.len;
+    buf_reset(&w->out);
+    return rc;
+}
+
+int delta_begin(struct delta_writer **out, int fd, const struct delta_head *head, struct err *e)
+{
+    struct delta_writer *w = calloc(1, sizeof *w);
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+
+    *out = NULL;
+    if (w != NULL) {
+        w->fd = fd;
+        w->head = *head;
+        w->head_at = lseek(fd, 0, SEEK_END);
+        w->zstd = ZSTD_createCCtx();
+        w->packed_size = ZSTD_compressBound(DELTA_BLOCK);
+        w->packed = malloc(w->packed_size);
+        delta_put_head(&b, head);
+        w->at = w->head_at + (off_t)b.len;
+    }
+    if (w == NULL || w->zstd == NULL || w->packed == NULL || b.failed) {
+        delta_abandon(w);
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    if (w->head_at < 0) {
+        delta_abandon(w);
+        return err_set(e, RC_IO, "cannot write the file of changed disk blocks: %s", strerror(errno));
+    }
+    *out = w;
+    return RC_OK;
+}
+
+static int put(struct delta_writer *w, struct delta_record *r, const void *data, struct err *e)
+{
+    uint64_t end = r->offset + r->len;
+
+    if (r->disk >= w->head.disks || r->disk < w->disk || (r->disk == w->disk && r->offset < w->offset) ||
+        r->len == 0 || end > w->head.disk[r->disk].size) {
+        return err_set(e, RC_BAD_INPUT,
+                       "internal error: the changed block of disk %u at offset %llu is out of order or "
+                       "beyond the end of the disk",
+                       r->disk, (unsigned long long)r->offset);
+    }
+    w->disk = r->disk;
+    w->offset = end;
+    w->records++;
+    w->chain = delta_chain(w->chain, delta_put_record(&w->out, r, data));
+    return w->out.len >= CHUNK || w->out.failed ? flush(w, e) : RC_OK;
+}
+
+int delta_put_zeros(struct delta_writer *w, unsigned disk, uint64_t offset, uint64_t len, struct err *e)
+{
+    int rc = RC_OK;
+
+    while (len > 0 && rc == RC_OK) {
+        struct delta_record r = {.kind = DELTA_ZEROS, .disk = (uint8_t)disk, .offset = offset};
+
+        r.len = len < DELTA_RUN_MAX ? (uint32_t)len : DELTA_RUN_MAX;
+        rc = put(w, &r, NULL, e);
+        offset += r.len;
+        len -= r.len;
+    }
+    return rc;
+}
+
+static bool is_zero(const char *p, size_t len)
+{
+    return len > 0 && p[0] == 0 && memcmp(p, p + 1, len - 1) == 0;
+}
+
+int delta_put(struct delta_writer *w, unsigned disk, uint64_t offset, const void *data, uint32_t len,
+              struct err *e)
+{
+    struct delta_record r = {
+        .kind = DELTA_PLAIN, .disk = (uint8_t)disk, .len = len, .stored = len, .offset = offset};
+    size_t n;
+
+    if (is_zero(data, len)) {
+        return delta_put_zeros(w, disk, offset, len, e);
+    }
+    if (len > DELTA_BLOCK) {
+        return err_set(e, RC_BAD_INPUT,
+                       "internal error: a changed disk block of %u bytes exceeds the maximum block size",
+                       len);
+    }
+    w->changed += len;
+    n = ZSTD_compressCCtx(w->zstd, w->packed, w->packed_size, data, len, LEVEL);
+    if (!ZSTD_isError(n) && n < len - len / 16) {
+        r.kind = DELTA_ZSTD;
+        r.stored = (uint32_t)n;
+        data = w->packed;
+    }
+    return put(w, &r, data, e);
+}
+
+void delta_size(const struct delta_writer *w, uint64_t *stored, uint64_t *changed)
+{
+    *stored = (uint64_t)(w->at - w->head_at) + w->out.len;
+    *changed = w->changed;
+}
+
+int delta_end(struct delta_writer *w, bool last, struct err *e)
+{
+    struct delta_record end = {.kind = DELTA_END, .offset = w->records};
+    CLEANUP(buf_fini) struct buf head = BUF_INIT;
+    int rc;
+
+    w->head.last = last;
+    (void)delta_put_record(&w->out, &end, NULL);
+    buf_u64(&w->out, delta_chain(w->chain, w->records));
+    rc = flush(w, e);
+    delta_put_head(&head, &w->head);
+    if (rc == RC_OK) {
+        rc = head.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
+                         : write_at(w->fd, head.data, head.len, w->head_at, e);
+    }
+    delta_abandon(w);
+    return rc;
+}
+
+/* ---- reading ---- */
+
+/* Reads a delta that somebody else may have made, and believes nothing before it is proven. */
+
+struct delta_reader {
+    int fd;
+    struct delta_head head;
+    uint8_t *in; /* CHUNK bytes, of which [from, to) are not used yet */
+    size_t from, to;
+    off_t at; /* of the next chunk */
+    ZSTD_DCtx *zstd;
+    uint8_t *block;
+    uint64_t records, chain;
+    unsigned disk; /* the next extent begins there or behind */
+    uint64_t offset;
+};
+
+static int damaged(const struct delta_reader *r, const char *how, struct err *e)
+{
+    return err_set(e, RC_BAD_INPUT, "the file of changed disk blocks is damaged: %s after %llu records", how,
+                   (unsigned long long)r->records);
+}
+
+/* So many bytes of the file at r->in + r->from; fewer: *have. */
+static int fill(struct delta_reader *r, size_t want, size_t *have, struct err *e)
+{
+    if (r->to - r->from < want) {
+        memmove(r->in, r->in + r->from, r->to - r->from);
+        r->to -= r->from;
+        r->from = 0;
+    }
+    while (r->to - r->from < want) {
+        ssize_t n = pread(r->fd, r->in + r->to, CHUNK - r->to, r->at);
+
+        if (n < 0 && errno != EINTR) {
+            return err_set(e, RC_IO, "cannot read the file of changed disk blocks: %s", strerror(errno));
+        }
+        if (n == 0) {
+            break;
+        }
+        r->at += n > 0 ? n : 0;
+        r->to += n > 0 ? (size_t)n : 0;
+    }
+    *have = r->to - r->from;
+    return RC_OK;
+}
+
+static int need(struct delta_reader *r, size_t want, struct err *e)
+{
+    size_t have = 0;
+    int rc = fill(r, want, &have, e);
+
+    return rc == RC_OK && have < want ? damaged(r, "unexpected end of file", e) : rc;
+}
+
+static int read_head(struct delta_reader *r, struct delta_head *head, struct err *e)
+{
+    uint32_t version;
+    size_t len;
+    int rc = need(r, DELTA_PREFIX, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    len = delta_head_length(r->in, &version);
+    if (len > 0 && version > DELTA_VERSION) {
+        return err_set(e, RC_REFUSED,
+                       "the file of changed disk blocks has format version %u, but clusterd on this host "
+                       "supports only versions up to %u",
+                       version, DELTA_VERSION);
+    }
+    if (len == 0 || version == 0) {
+        return err_set(e, RC_BAD_INPUT,
+                       "the file of changed disk blocks is incomplete or has an unknown format");
+    }
+    rc = need(r, len, e);
+    if (rc == RC_OK && !delta_get_head(r->in, len, &r->head)) {
+        rc = err_set(e, RC_BAD_INPUT, "the file of changed disk blocks has a damaged header");
+    }
+    r->from = len;
+    *head = r->head;
+    return rc;
+}
+
+int delta_open(struct delta_reader **out, int fd, struct delta_head *head, struct err *e)
+{
+    struct delta_reader *r = calloc(1, sizeof *r);
+    int rc;
+
+    *out = NULL;
+    if (r != NULL) {
+        r->fd = fd;
+        r->in = malloc(CHUNK);
+        r->block = malloc(DELTA_BLOCK);
+        r->zstd = ZSTD_createDCtx();
+    }
+    rc = r == NULL || r->in == NULL || r->block == NULL || r->zstd == NULL
+             ? err_set(e, RC_NO_MEMORY, "out of memory")
+             : read_head(r, head, e);
+    if (rc != RC_OK) {
+        delta_close(r);
+        return rc;
+    }
+    *out = r;
+    return RC_OK;
+}
+
+/* What a record says before the bytes that follow it are looked at. */
+static bool is_possible(const struct delta_reader *r, const struct delta_record *x)
+{
+    uint64_t size = x->disk < r->head.disks ? r->head.disk[x->disk].size : 0;
+    bool in_order = x->disk > r->disk || (x->disk == r->disk && x->offset >= r->offset);
+    bool fits = x->len > 0 && x->offset <= size && x->len <= size - x->offset;
+
+    switch (x->kind) {
+    case DELTA_ZEROS:
+        return in_order && fits && x->stored == 0 && x->len <= DELTA_RUN_MAX;
+    case DELTA_PLAIN:
+        return in_order && fits && x->stored == x->len && x->len <= DELTA_BLOCK;
+    case DELTA_ZSTD:
+        return in_order && fits && x->stored < x->len && x->len <= DELTA_BLOCK;
+    case DELTA_END:
+        return x->disk == 0 && x->len == 0 && x->stored == 0 && x->offset == r->records;
+    default:
+        return false;
+    }
+}
+
+/* Behind the last record stands the sum of all, and nothing else. */
+static int check_end(struct delta_reader *r, struct err *e)
+{
+    size_t have = 0;
+    int rc = fill(r, 9, &have, e);
+    struct rd sum;
+
+    rd_init(&sum, r->in + r->from, have < 8 ? have : 8);
+    if (rc == RC_OK && (have != 8 || rd_u64(&sum) != delta_chain(r->chain, r->records))) {
+        rc = damaged(r, "invalid trailer", e);
+    }
+    return rc;
+}
+
+static int unpack(struct delta_reader *r, const struct delta_record *x, struct delta_extent *out,
+                  struct err *e)
+{
+    const uint8_t *data = r->in + r->from;
+
+    *out = (struct delta_extent){x->disk, x->offset, x->len, x->kind == DELTA_ZEROS, NULL};
+    if (x->kind == DELTA_PLAIN) {
+        out->data = data;
+    } else if (x->kind == DELTA_ZSTD) {
+        if (ZSTD_decompressDCtx(r->zstd, r->block, x->len, data, x->stored) != x->len) {
+            return damaged(r, "decompression failed", e);
+        }
+        out->data = r->block;
+    }
+    r->from += x->stored;
+    return 1;
+}
+
+int delta_next(struct delta_reader *r, struct delta_extent *out, struct err *e)
+{
+    struct delta_record x;
+    const uint8_t *bytes;
+    int rc = need(r, DELTA_RECORD, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    delta_get_record(r->in + r->from, &x);
+    if (!is_possible(r, &x)) {
+        return damaged(r, "invalid record", e);
+    }
+    rc = need(r, DELTA_RECORD + x.stored, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    bytes = r->in + r->from;
+    if (!delta_is_sound(bytes, bytes + DELTA_RECORD)) {
+        return damaged(r, "checksum mismatch", e);
+    }
+    r->from += DELTA_RECORD;
+    if (x.kind == DELTA_END) {
+        return check_end(r, e);
+    }
+    r->disk = x.disk;
+    r->offset = x.offset + x.len;
+    r->records++;
+    r->chain = delta_chain(r->chain, x.sum);
+    return unpack(r, &x, out, e);
+}
+
+void delta_close(struct delta_reader *r)
+{
+    if (r != NULL) {
+        (void)ZSTD_freeDCtx(r->zstd);
+        free(r->block);
+        free(r->in);
+        free(r);
+    }
+}
+
+int delta_check(int fd, struct delta_head *head, struct err *e)
+{
+    struct delta_reader *r;
+    struct delta_extent x;
+    int rc = delta_open(&r, fd, head, e);
+
+    while (rc >= RC_OK && r != NULL) {
+        rc = delta_next(r, &x, e);
+        if (rc <= 0) {
+            break;
+        }
+    }
+    delta_close(r);
+    return rc;
+}

@@ -1,0 +1,239 @@
+#include "replica/delta/disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libnbd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/program.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "disk/image.h"
+
+#define ZERO_MAX (1ull << 30)
+
+struct disk {
+    struct nbd_handle *nbd;
+    char *path;
+    uint64_t size;
+    bool write;
+    /* the extent that was heard of last */
+    uint64_t from, to;
+    bool zero;
+};
+
+static int fail(const struct disk *d, const char *what, struct err *e)
+{
+    int why = nbd_get_errno();
+
+    if (why == ENOSPC) {
+        (void)err_set(e, RC_IO, "cannot write '%s': the volume is full", d->path);
+        err_hint(e,
+                 "free some space on that volume; replication then continues, and no disk changes are lost");
+        return RC_IO;
+    }
+    return err_set(e, RC_IO, "cannot %s '%s': %s", what, d->path, nbd_get_error());
+}
+
+/*
+ * It ends with us. Else one whose caller dies before it has connected would wait for ever, and hold the lock
+ * of the images. ($0: our process, which may have died before that was said.)
+ */
+#define WITH_US "[ \"$PPID\" = \"$0\" ] && exec \"$@\""
+
+static int start(struct disk *d, struct err *e)
+{
+    char us[16];
+    const char *const args[] = {"setpriv",
+                                "--pdeathsig",
+                                "KILL",
+                                "sh",
+                                "-c",
+                                WITH_US,
+                                us,
+                                "qemu-nbd",
+                                "-f",
+                                "qcow2",
+                                d->write ? "--discard=unmap" : "--read-only",
+                                d->path,
+                                NULL};
+    int64_t size;
+
+    (void)snprintf(us, sizeof us, "%d", (int)getpid());
+
+    d->nbd = nbd_create();
+    if (d->nbd == NULL || nbd_add_meta_context(d->nbd, LIBNBD_CONTEXT_BASE_ALLOCATION) < 0 ||
+        nbd_connect_systemd_socket_activation(d->nbd, (char **)(uintptr_t)args) < 0) {
+        (void)fail(d, "open", e);
+        err_hint(e,
+                 "check that qemu-nbd is installed (package qemu-utils), and inspect the image: qemu-img "
+                 "info --backing-chain %s",
+                 d->path);
+        return RC_IO;
+    }
+    size = nbd_get_size(d->nbd);
+    d->size = size > 0 ? (uint64_t)size : 0;
+    return size > 0 ? RC_OK : fail(d, "get the size of", e);
+}
+
+int disk_open(struct disk **out, const char *path, bool write, struct err *e)
+{
+    struct disk *d = calloc(1, sizeof *d);
+    int rc;
+
+    *out = NULL;
+    if (d == NULL || (d->path = strdup(path)) == NULL) {
+        free(d);
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    d->write = write;
+    rc = start(d, e);
+    if (rc != RC_OK) {
+        d->write = false;
+        (void)disk_close(d, NULL);
+        return rc;
+    }
+    *out = d;
+    return RC_OK;
+}
+
+int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e)
+{
+    return nbd_pwrite(d->nbd, data, len, offset, 0) == 0 ? RC_OK : fail(d, "write", e);
+}
+
+int disk_zero(struct disk *d, uint64_t offset, uint64_t len, struct err *e)
+{
+    while (len > 0) {
+        uint64_t n = len < ZERO_MAX ? len : ZERO_MAX;
+
+        if (nbd_zero(d->nbd, n, offset, 0) < 0) {
+            return fail(d, "write zeros to", e);
+        }
+        offset += n;
+        len -= n;
+    }
+    return RC_OK;
+}
+
+int disk_read(struct disk *d, uint64_t offset, void *data, uint32_t len, struct err *e)
+{
+    return nbd_pread(d->nbd, data, len, offset, 0) == 0 ? RC_OK : fail(d, "read", e);
+}
+
+uint64_t disk_size(const struct disk *d)
+{
+    return d->size;
+}
+
+/* The first extent of an answer is enough: the next question is for the one behind it. */
+static int heard(void *arg, const char *context, uint64_t offset, uint32_t *entries, size_t n, int *error)
+{
+    struct disk *d = arg;
+
+    (void)context;
+    (void)error;
+    if (n >= 2) {
+        d->from = offset;
+        d->to = offset + entries[0];
+        d->zero = (entries[1] & LIBNBD_STATE_ZERO) != 0;
+    }
+    return 0;
+}
+
+int disk_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero, struct err *e)
+{
+    uint64_t ask = d->size - offset < ZERO_MAX ? d->size - offset : ZERO_MAX;
+
+    if (offset < d->from || offset >= d->to) {
+        d->from = d->to = offset;
+        if (nbd_block_status(d->nbd, ask, offset, (nbd_extent_callback){.callback = heard, .user_data = d},
+                             0) < 0) {
+            return fail(d, "get the allocation map of", e);
+        }
+        if (d->to <= offset) {
+            return err_set(e, RC_IO, "qemu-nbd returned no allocation map for '%s'", d->path);
+        }
+    }
+    *len = d->to - offset;
+    *zero = d->zero;
+    return RC_OK;
+}
+
+int disk_close(struct disk *d, struct err *e)
+{
+    int rc = RC_OK;
+
+    if (d == NULL) {
+        return RC_OK;
+    }
+    if (d->write && nbd_flush(d->nbd, 0) < 0) {
+        rc = fail(d, "sync", e);
+    }
+    if (d->nbd != NULL) {
+        (void)nbd_shutdown(d->nbd, 0);
+        nbd_close(d->nbd);
+    }
+    free(d->path);
+    free(d);
+    return rc;
+}
+
+/* ---- whole images ---- */
+
+#define CLUSTER_BITS  16 /* as large as a delta's blocks: nothing is read to be written */
+#define REFCOUNT_BITS 16
+
+/* qemu-img flushes what it writes; this does not rest on its cache mode. */
+int image_sync(const char *path, struct err *e)
+{
+    AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+
+    return fd >= 0 && fsync(fd) == 0 ? RC_OK
+                                     : err_set(e, RC_IO, "cannot sync '%s': %s", path, strerror(errno));
+}
+
+int image_make(const char *path, uint64_t size, const char *below, struct err *e)
+{
+    struct qcow2 like = {
+        .size = size, .version = 3, .cluster_bits = CLUSTER_BITS, .refcount_bits = REFCOUNT_BITS};
+    int fd, rc;
+
+    (void)unlink(path); /* of a try that has not come to its end */
+    fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) {
+        return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
+    }
+    (void)close(fd);
+    rc = qcow2_make(path, &like, below, "qcow2", e);
+    return rc == RC_OK ? image_sync(path, e) : rc;
+}
+
+int image_resize(const char *path, uint64_t size, struct err *e)
+{
+    char bytes[32];
+    int rc;
+
+    (void)snprintf(bytes, sizeof bytes, "%" PRIu64, size);
+    rc = program_run(
+        (const char *const[]){"qemu-img", "resize", "-q", "--shrink", "-f", "qcow2", path, bytes, NULL}, e);
+    return rc == RC_OK ? image_sync(path, e) : rc;
+}
+
+int image_merge(const char *path, struct err *e)
+{
+    return program_run((const char *const[]){"qemu-img", "commit", "-q", "-d", "-f", "qcow2", path, NULL}, e);
+}
+
+int image_put_on(const char *path, const char *below, struct err *e)
+{
+    int rc = program_run((const char *const[]){"qemu-img", "rebase", "-q", "-u", "-f", "qcow2", "-F", "qcow2",
+                                               "-b", below, path, NULL},
+                         e);
+
+    return rc == RC_OK ? image_sync(path, e) : rc;
+}

@@ -1,0 +1,310 @@
+#include "replica/failover/address.h"
+
+#include <libxml/tree.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/files.h"
+#include "common/guest_address.h"
+#include "common/rc.h"
+#include "domain/xml_edit.h"
+#include "domain/xml_read.h"
+#include "replica/store/definition.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+/* The guest is no new one: cloud-init leaves its keys, users and name as they are. */
+static const char user_data[] = "#cloud-config\n"
+                                "ssh_deletekeys: false\n"
+                                "ssh_genkeytypes: []\n"
+                                "preserve_hostname: true\n"
+                                "disable_root: false\n"
+                                "users: []\n";
+
+struct text {
+    char data[2048];
+    size_t len;
+};
+
+static void add(struct text *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void add(struct text *t, const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    t->len += (size_t)vsnprintf(t->data + t->len, sizeof t->data - t->len, fmt, ap);
+    t->len = t->len < sizeof t->data ? t->len : sizeof t->data - 1;
+    va_end(ap);
+}
+
+/* All of one kind, as a list of netplan's. */
+static void add_list(struct text *t, const char *address, enum guest_address_kind kind, const char *head,
+                     const char *indent)
+{
+    struct guest_address one;
+    bool any = false;
+
+    while (guest_address_next(&address, &one)) {
+        if (one.kind == kind) {
+            add(t, "%s%s- '%s'\n", any ? "" : head, indent, one.text);
+            any = true;
+        }
+    }
+}
+
+/* cloud-init's version 2, which is netplan's. */
+static void network_config(struct text *t, const char *mac, const char *address)
+{
+    struct guest_address one;
+    const char *at = address;
+    bool any = false;
+
+    add(t, "version: 2\nethernets:\n  card0:\n    match: {macaddress: '%s'}\n", mac);
+    add_list(t, address, GUEST_ADDRESS, "    addresses:\n", "    ");
+    while (guest_address_next(&at, &one)) {
+        if (one.kind == GUEST_GATEWAY) {
+            add(t, "%s    - {to: '%s', via: '%s'}\n", any ? "" : "    routes:\n",
+                one.six ? "::/0" : "0.0.0.0/0", one.text);
+            any = true;
+        }
+    }
+    add_list(t, address, GUEST_DNS, "    nameservers:\n      addresses:\n", "      ");
+}
+
+static int make_disk(const char *path, const char *mac, const char *address, struct err *err)
+{
+    struct text network = {.len = 0}, meta = {.len = 0};
+    uint8_t *image = malloc(FAT_BYTES);
+    int rc;
+
+    if (image == NULL) {
+        return err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    network_config(&network, mac, address);
+    add(&meta, "instance-id: clusterd-%lld\n", (long long)time(NULL)); /* another one: what follows is read */
+    rc = fat_make(image, "CIDATA",
+                  (const struct fat_file[]){
+                      {"meta-data", meta.data}, {"user-data", user_data}, {"network-config", network.data}},
+                  3);
+    rc = rc == 0 ? files_replace(path, image, FAT_BYTES, 0644, err)
+                 : err_set(err, RC_BAD_INPUT, "the guest's network configuration is too long");
+    free(image);
+    return rc;
+}
+
+/* ---- the definition ---- */
+
+static xmlNode *first(const xmlNode *devices, const char *name)
+{
+    xmlNode *n = devices != NULL ? devices->children : NULL;
+
+    while (n != NULL && (n->type != XML_ELEMENT_NODE || strcmp((const char *)n->name, name) != 0)) {
+        n = n->next;
+    }
+    return n;
+}
+
+static void attribute(const xmlNode *n, const char *name, char out[64])
+{
+    xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
+
+    (void)snprintf(out, 64, "%s", value != NULL ? (const char *)value : "");
+    xmlFree(value);
+}
+
+/* On the bus of the first disk, for which the guest has a driver; behind all others. */
+static void add_disk(xmlNode *devices, const char *path)
+{
+    xmlNode *disk = first(devices, "disk"), *n, *part;
+    char bus[64];
+
+    attribute(disk != NULL ? xml_child(disk, "target", true) : NULL, "bus", bus);
+    n = xmlNewChild(devices, NULL, X("disk"), NULL);
+    (void)xmlSetProp(n, X("type"), X("file"));
+    (void)xmlSetProp(n, X("device"), X("disk"));
+    part = xmlNewChild(n, NULL, X("driver"), NULL);
+    (void)xmlSetProp(part, X("name"), X("qemu"));
+    (void)xmlSetProp(part, X("type"), X("raw"));
+    (void)xmlSetProp(xmlNewChild(n, NULL, X("source"), NULL), X("file"), X(path));
+    part = xmlNewChild(n, NULL, X("target"), NULL);
+    (void)xmlSetProp(part, X("dev"),
+                     X(strcmp(bus, "virtio") == 0 ? "vdz"
+                       : strcmp(bus, "ide") == 0  ? "hdd"
+                                                  : "sdz"));
+    if (bus[0] != '\0') {
+        (void)xmlSetProp(part, X("bus"), X(bus));
+    }
+    (void)xmlNewChild(n, NULL, X("readonly"), NULL);
+}
+
+char *address_give(const char *xml, const char *address, const char *path, struct err *err)
+{
+    xmlDoc *doc = xml_read(xml, strlen(xml), "the VM's definition", err);
+    xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL,
+            *devices = xml_child(root, "devices", true);
+    const xmlNode *card = first(devices, "interface");
+    char mac[64], *out = NULL;
+
+    attribute(card != NULL ? xml_child(card, "mac", true) : NULL, "address", mac);
+    if (mac[0] == '\0' || strspn(mac, "0123456789abcdefABCDEF:") != strlen(mac)) {
+        (void)err_set(err, RC_REFUSED,
+                      "cannot assign address %s: the VM has no network interface with a MAC address",
+                      address);
+    } else if (make_disk(path, mac, address, err) == RC_OK) {
+        add_disk(devices, path);
+        out = adapt_text(doc, err);
+    }
+    xmlFreeDoc(doc);
+    return out;
+}
+
+/* ---- FAT images ---- */
+
+/* A floppy disk of 1.44 MB: boot sector, two tables of 9 sectors, a root folder of 14, then clusters of one
+ * sector, the first of which has number 2. */
+#define TABLE_SECTORS 9
+#define ROOT          (1 + 2 * TABLE_SECTORS)
+#define ROOT_ENTRIES  224
+#define DATA          (ROOT + ROOT_ENTRIES * ENTRY / FAT_SECTOR)
+#define ENTRY         32
+#define PER_PART      13    /* characters of a long name in one entry */
+#define LAST          0xfff /* of a file's clusters */
+
+struct fat {
+    uint8_t *out;
+    unsigned entries; /* of the root folder */
+    unsigned cluster; /* the next that is free */
+};
+
+static void put(uint8_t *at, unsigned bytes, uint32_t value)
+{
+    for (unsigned i = 0; i < bytes; i++) {
+        at[i] = (uint8_t)(value >> (8 * i));
+    }
+}
+
+/* Filled up with blanks. */
+static void put_name(uint8_t *at, unsigned width, const char *name)
+{
+    for (unsigned i = 0; i < width; i++) {
+        at[i] = (uint8_t)(*name != '\0' ? *name++ : ' ');
+    }
+}
+
+static void put_boot_sector(uint8_t *s, const char *label)
+{
+    put(s, 3, 0x903ceb); /* a jump, by which some know it */
+    put_name(s + 3, 8, "MSDOS5.0");
+    put(s + 11, 2, FAT_SECTOR);
+    s[13] = 1; /* sectors of a cluster */
+    put(s + 14, 2, 1);
+    s[16] = 2;
+    put(s + 17, 2, ROOT_ENTRIES);
+    put(s + 19, 2, FAT_SECTORS);
+    s[21] = 0xf0;
+    put(s + 22, 2, TABLE_SECTORS);
+    put(s + 24, 2, 18);
+    put(s + 26, 2, 2);
+    s[38] = 0x29;
+    put(s + 39, 4, 0x636c7573); /* any number */
+    put_name(s + 43, 11, label);
+    put_name(s + 54, 8, "FAT12");
+    put(s + 510, 2, 0xaa55);
+}
+
+/* Twelve bits for each cluster, in both tables. */
+static void link_cluster(const struct fat *f, unsigned cluster, unsigned next)
+{
+    for (unsigned table = 0; table < 2; table++) {
+        uint8_t *at = f->out + (1 + table * TABLE_SECTORS) * FAT_SECTOR + cluster * 3 / 2;
+
+        if (cluster % 2 == 0) {
+            at[0] = (uint8_t)next;
+            at[1] = (uint8_t)((at[1] & 0xf0) | next >> 8);
+        } else {
+            at[0] = (uint8_t)((at[0] & 0x0f) | (next & 0xf) << 4);
+            at[1] = (uint8_t)(next >> 4);
+        }
+    }
+}
+
+static uint8_t *add_entry(struct fat *f)
+{
+    return f->out + ROOT * FAT_SECTOR + ENTRY * f->entries++;
+}
+
+/* The long name's parts stand before the entry, the last part first. */
+static void put_long_name(struct fat *f, const char *name, const uint8_t alias[11])
+{
+    static const uint8_t places[PER_PART] = {1, 3, 5, 7, 9, 14, 16, 18, 20, 22, 24, 28, 30};
+    size_t len = strlen(name);
+    unsigned parts = (unsigned)((len + PER_PART - 1) / PER_PART);
+    uint8_t sum = 0;
+
+    for (unsigned i = 0; i < 11; i++) {
+        sum = (uint8_t)((sum >> 1 | sum << 7) + alias[i]);
+    }
+    for (unsigned part = parts; part > 0; part--) {
+        uint8_t *e = add_entry(f);
+
+        e[0] = (uint8_t)(part | (part == parts ? 0x40 : 0));
+        e[11] = 0x0f;
+        e[13] = sum;
+        for (unsigned i = 0; i < PER_PART; i++) {
+            size_t at = (part - 1) * PER_PART + i;
+
+            put(e + places[i], 2, at < len ? (uint8_t)name[at] : at == len ? 0 : 0xffff);
+        }
+    }
+}
+
+static void add_file(struct fat *f, const struct fat_file *file, unsigned number)
+{
+    size_t size = strlen(file->text);
+    unsigned clusters = (unsigned)((size + FAT_SECTOR - 1) / FAT_SECTOR), first = f->cluster;
+    char alias[12];
+    uint8_t *e;
+
+    (void)snprintf(alias, sizeof alias, "FILE%u      ", number % 10); /* nobody reads it */
+    put_long_name(f, file->name, (const uint8_t *)alias);
+    e = add_entry(f);
+    memcpy(e, alias, 11);
+    e[11] = 0x20;
+    put(e + 24, 2, 0x21); /* 1980-01-01 */
+    put(e + 26, 2, size > 0 ? first : 0);
+    put(e + 28, 4, (uint32_t)size);
+    memcpy(f->out + (size_t)(DATA + first - 2) * FAT_SECTOR, file->text, size);
+    for (unsigned i = 1; i <= clusters; i++) {
+        link_cluster(f, first + i - 1, i < clusters ? first + i : LAST);
+    }
+    f->cluster += clusters;
+}
+
+int fat_make(uint8_t out[FAT_BYTES], const char *label, const struct fat_file *file, unsigned files)
+{
+    struct fat f = {.out = out, .cluster = 2};
+    size_t sectors = DATA;
+    uint8_t *e;
+
+    for (unsigned i = 0; i < files; i++) {
+        sectors += strlen(file[i].text) / FAT_SECTOR + 1;
+        sectors += strlen(file[i].name) > FAT_NAME_MAX ? FAT_SECTORS : 0;
+    }
+    if (files > FAT_FILES_MAX || sectors > FAT_SECTORS || strlen(label) > 11) {
+        return -1;
+    }
+    memset(out, 0, FAT_BYTES);
+    put_boot_sector(out, label);
+    link_cluster(&f, 0, 0xff0);
+    link_cluster(&f, 1, LAST);
+    e = add_entry(&f);
+    put_name(e, 11, label);
+    e[11] = 0x08;
+    for (unsigned i = 0; i < files; i++) {
+        add_file(&f, &file[i], i);
+    }
+    return 0;
+}

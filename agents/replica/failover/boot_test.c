@@ -1,0 +1,444 @@
+#include "replica/failover/boot_test.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "common/buf.h"
+#include "common/cleanup.h"
+#include "common/json.h"
+#include "common/json_access.h"
+#include "common/rc.h"
+#include "replica/protocol/clock.h"
+#include "replica/store/definition.h"
+#include "replica/store/firmware_disks.h"
+#include "replica/protocol/notes.h"
+#include "replica/store/store.h"
+
+#define UUID_LENGTH 36
+#define CONSOLE     "console.log"
+#define CONSOLE_MAX (4u << 20) /* virtlogd begins a new file before that */
+#define END_LOOKS   60         /* until the copy has ended */
+#define PATH        4096
+
+/* A copy, and the replica that it is of. */
+struct copy {
+    const struct boot_tester *p;
+    const struct work_site *site;
+    char replica[PATH], folder[PATH];
+    char name[NAME_SIZE]; /* of the VM */
+};
+
+/* ---- which one ---- */
+
+/* entry: NAME-UUID, as the folder of the replica is called. */
+static bool copy_of(struct copy *c, const struct boot_tester *p, const struct work_site *site,
+                    const char *entry)
+{
+    size_t len = strlen(entry);
+
+    *c = (struct copy){.p = p, .site = site};
+    if (entry[0] == '.' || len < UUID_LENGTH + 2) {
+        return false;
+    }
+    (void)snprintf(c->name, sizeof c->name, "%.*s-proof",
+                   (int)(len - UUID_LENGTH - 1 < NAME_SIZE - 7 ? len - UUID_LENGTH - 1 : NAME_SIZE - 7),
+                   entry);
+    return snprintf(c->replica, PATH, "%s/replicas/%s/%s", site->folder, site->name, entry) < PATH &&
+           snprintf(c->folder, PATH, "%s/replica-proofs/%s/%s", site->folder, site->name, entry) < PATH;
+}
+
+/* Something whole is there, and still received. */
+static bool is_whole(const char *folder)
+{
+    CLEANUP(store_close) struct store s = STORE_INIT;
+
+    return store_look(&s, folder, NULL) == RC_OK && s.state == STORE_RECEIVING && s.points > 0;
+}
+
+static int64_t due_ms(const struct proof *p)
+{
+    return p->tried_ms == 0
+               ? 0
+               : p->tried_ms + (p->error[0] != '\0' || p->waits[0] != '\0' ? PROVE_AGAIN_MS : PROVE_EVERY_MS);
+}
+
+static DIR *open_folder(const struct work_site *site, const char *what)
+{
+    char path[PATH];
+
+    return snprintf(path, sizeof path, "%s/%s/%s", site->folder, what, site->name) < PATH ? opendir(path)
+                                                                                          : NULL;
+}
+
+/* The one that is due for the longest time; false: none is. */
+static bool find_due(const struct boot_tester *p, const struct work_site *site, struct copy *found)
+{
+    int64_t first = realtime_ms() + 1;
+    AUTO_CLOSEDIR DIR *d = open_folder(site, "replicas");
+    const struct dirent *f;
+    struct proof proof;
+    struct copy c;
+    bool any = false;
+
+    while (d != NULL && (f = readdir(d)) != NULL) {
+        if (copy_of(&c, p, site, f->d_name)) {
+            proof_read(&proof, c.replica);
+            if (due_ms(&proof) < first && is_whole(c.replica)) {
+                first = due_ms(&proof);
+                *found = c;
+                any = true;
+            }
+        }
+    }
+    return any;
+}
+
+/* ---- the copy as a VM of the cluster ---- */
+
+static int ask(const struct copy *c, const char *command, struct json_object *args,
+               struct json_object **answer, struct err *e)
+{
+    AUTO_JSON struct json_object *any = NULL;
+
+    put_text(args, "vm", c->name);
+    return c->p->daemon->call(c->p->daemon->ctx, command, args, answer != NULL ? answer : &any, e);
+}
+
+/* As `vm show` has it, owned by the caller; NULL: the cluster has none of that name that is ours. */
+static struct json_object *show(const struct copy *c)
+{
+    AUTO_JSON struct json_object *vm = NULL;
+    struct json_object *disks;
+    const char *disk;
+
+    if (ask(c, "vm show", json_object_new_object(), &vm, NULL) != RC_OK) {
+        return NULL;
+    }
+    disks = get_json(vm, "disks");
+    disk = list_length(disks) > 0 ? text_at(disks, 0) : "";
+    if (strncmp(disk, c->folder, strlen(c->folder)) != 0) {
+        return NULL;
+    }
+    return STEAL(vm);
+}
+
+static bool is_busy(struct json_object *vm)
+{
+    return get_json(vm, "operation") != NULL;
+}
+
+static int add(const struct copy *c, const char *xml, struct err *e)
+{
+    struct json_object *args = json_object_new_object(), *set = json_object_new_object();
+
+    put_text(args, "name", c->name);
+    put_text(args, "xml", xml);
+    put_text(set, "priority", "none");
+    put_json(args, "set", set);
+    return daemon_command(c->p->daemon, "vm add", args, e);
+}
+
+/* ---- its end ---- */
+
+static void remove_console(const struct copy *c)
+{
+    AUTO_CLOSEDIR DIR *d = opendir(c->folder);
+    const struct dirent *f;
+    char path[PATH + 256];
+
+    while (d != NULL && (f = readdir(d)) != NULL) {
+        if (strncmp(f->d_name, CONSOLE, strlen(CONSOLE)) == 0) {
+            (void)snprintf(path, sizeof path, "%s/%s", c->folder, f->d_name);
+            (void)unlink(path);
+        }
+    }
+}
+
+static int end_vm(const struct copy *c, struct err *e)
+{
+    struct json_object *vm = show(c);
+    AUTO_JSON struct json_object *args = json_object_new_object();
+    AUTO_JSON struct json_object *disks = json_object_get(get_json(vm, "disks"));
+    int rc = RC_OK;
+
+    put_bool(args, "force", true);
+    if (vm != NULL) { /* where it is off already this is refused, and does no harm */
+        (void)ask(c, "vm stop", json_object_get(args), NULL, NULL);
+    }
+    for (unsigned i = 0; vm != NULL && i < END_LOOKS; i++) {
+        rc = is_busy(vm) ? RC_BUSY : ask(c, "vm remove", json_object_new_object(), NULL, e);
+        if (rc == RC_OK) {
+            break;
+        }
+        c->p->rest();
+        json_object_put(vm);
+        vm = show(c);
+    }
+    if (vm == NULL || rc == RC_OK) {
+        copy_firmware_delete(disks);
+    }
+    json_object_put(vm);
+    return vm == NULL || rc == RC_OK ? RC_OK : err_set(e, rc, "cannot stop and remove test VM '%s'", c->name);
+}
+
+/* Nothing of it is left. */
+static int end_copy(const struct copy *c, struct err *e)
+{
+    struct store s;
+    int rc = end_vm(c, e);
+
+    for (unsigned i = 0; rc == RC_OK && i < END_LOOKS; i++) {
+        remove_console(c);
+        rc = store_open(&s, c->replica, false, e);
+        if (rc == RC_OK) {
+            rc = store_test_end(&s, c->folder, e);
+            store_close(&s);
+        }
+        if (rc != RC_BUSY) {
+            break;
+        }
+        c->p->rest();
+        rc = i + 1 < END_LOOKS ? RC_OK : rc;
+    }
+    (void)rmdir(c->folder);
+    return rc;
+}
+
+/* Of a process that was killed, or of another node that did this before. */
+static int end_leftovers(const struct boot_tester *p, const struct work_site *site, struct err *e)
+{
+    AUTO_CLOSEDIR DIR *d = open_folder(site, "replica-proofs");
+    const struct dirent *f;
+    struct copy c;
+    int rc = RC_OK;
+
+    while (d != NULL && rc == RC_OK && (f = readdir(d)) != NULL) {
+        rc = copy_of(&c, p, site, f->d_name) ? end_copy(&c, e) : RC_OK;
+    }
+    return rc;
+}
+
+/* ---- does it come up? ---- */
+
+static int begin_copy(const struct copy *c, struct err *e)
+{
+    AUTO_FREE char *xml = NULL;
+    AUTO_FREE char *adapted = NULL;
+    char console[PATH + 16];
+    struct store s;
+    int rc = store_open(&s, c->replica, false, e);
+
+    if (rc == RC_OK) {
+        rc = store_test(&s, 0, c->folder, &xml, e);
+        store_close(&s);
+    }
+    (void)snprintf(console, sizeof console, "%s/" CONSOLE, c->folder);
+    if (rc == RC_OK) {
+        adapted = adapt_for_proof(xml, console, e);
+        rc = adapted != NULL ? add(c, adapted, e) : RC_BAD_INPUT;
+    }
+    return rc;
+}
+
+/* The end of what its console has said, without what terminals alone understand. Whether somebody can log in.
+ */
+static bool read_console(const struct copy *c, char last[200])
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    char path[PATH + 16];
+    bool login = false;
+    size_t n = 0;
+
+    last[0] = '\0';
+    (void)snprintf(path, sizeof path, "%s/" CONSOLE, c->folder);
+    if (files_read(path, CONSOLE_MAX, &b, NULL) == RC_OK) {
+        login = memmem(b.data, b.len, "login:", 6) != NULL;
+        for (size_t i = 0; i < b.len; i++) {
+            bool end = b.data[i] == '\n' || b.data[i] == '\r';
+
+            n = end && i + 1 < b.len && b.data[i + 1] >= ' ' ? 0 : n; /* another line */
+            if (b.data[i] >= ' ' && b.data[i] < 0x7f && n < 199) {
+                last[n++] = (char)b.data[i];
+                last[n] = '\0';
+            }
+        }
+    }
+    return login;
+}
+
+/* Twice in a row: what waits for a moment only needs no room. */
+static bool is_in_the_way(const struct copy *c, unsigned *times)
+{
+    CLEANUP(work_fini) struct work w = {.sites = 0};
+    const struct work_site *site;
+
+    if (work_ask(c->p->daemon, &w, NULL) == RC_OK) {
+        site = work_site(&w, c->site->name);
+        *times = site != NULL && site->prove ? 0 : *times + 1;
+    }
+    return *times > 1;
+}
+
+/* It does not run (any more): what has come of it. */
+static void judge_end(struct json_object *vm, bool ran, struct proof *proof)
+{
+    const char *error = message_text(vm, "error");
+    struct json_object *ended = get_json(vm, "ended");
+
+    if (ran) {
+        (void)snprintf(proof->error, sizeof proof->error,
+                       "the test VM stopped before it finished booting%s%s",
+                       message_text(ended, "text")[0] != '\0' ? ": " : "", message_text(ended, "text"));
+    } else if (message_number(vm, "tries") > 0) {
+        (void)snprintf(proof->error, sizeof proof->error, "the test VM failed to start: %s", error);
+    } else {
+        (void)snprintf(proof->waits, sizeof proof->waits, "%s", error);
+    }
+}
+
+/* One look; true: it is known. */
+static bool look(const struct copy *c, struct json_object *vm, bool *ran, struct proof *proof)
+{
+    bool runs = strcmp(message_text(vm, "state"), "running") == 0;
+    char last[200];
+
+    if (vm == NULL) {
+        (void)snprintf(proof->waits, sizeof proof->waits, "the test VM was removed during the test");
+        return true;
+    }
+    if (runs && strcmp(message_text(vm, "guest"), "answers") == 0) {
+        (void)snprintf(proof->by, sizeof proof->by, "its guest agent");
+        return true;
+    }
+    if (runs && read_console(c, last)) {
+        (void)snprintf(proof->by, sizeof proof->by, "its console");
+        return true;
+    }
+    *ran = *ran || runs;
+    if (!runs && !is_busy(vm)) {
+        judge_end(vm, *ran, proof);
+        return true;
+    }
+    return false;
+}
+
+static void say_silent(const struct copy *c, struct proof *proof)
+{
+    char last[200];
+
+    (void)read_console(c, last);
+    (void)snprintf(proof->error, sizeof proof->error,
+                   "neither the guest agent nor the serial console showed a completed boot within %d "
+                   "minutes; last console output: %s",
+                   PROVE_LOOKS * PROVE_LOOK_S / 60, last[0] != '\0' ? last : "none");
+}
+
+static void watch(const struct copy *c, struct proof *proof)
+{
+    unsigned needed = 0;
+    bool ran = false, known = false;
+
+    for (unsigned i = 0; i < PROVE_LOOKS && !known; i++) {
+        AUTO_JSON struct json_object *vm = NULL;
+
+        c->p->rest();
+        if (is_in_the_way(c, &needed)) {
+            (void)snprintf(proof->waits, sizeof proof->waits,
+                           "the boot test was postponed because the cluster is busy (a node is lost or "
+                           "draining, or another VM is waiting to start)");
+            return;
+        }
+        vm = show(c);
+        known = look(c, vm, &ran, proof);
+    }
+    if (!known) {
+        say_silent(c, proof);
+    }
+}
+
+static void try(const struct copy *c, struct proof *proof)
+{
+    int64_t begin = realtime_ms();
+    struct err e = ERR_INIT;
+    int rc = begin_copy(c, &e);
+
+    proof->by[0] = proof->waits[0] = '\0';
+    if (rc == RC_OK) {
+        rc = ask(c, "vm start", json_object_new_object(), NULL, &e);
+        if (rc != RC_OK) { /* no room that it may take */
+            (void)snprintf(proof->waits, sizeof proof->waits, "%s", e.msg);
+        } else {
+            watch(c, proof);
+        }
+    } else if (rc == RC_BUSY || rc == RC_UNREACHABLE || rc == RC_TIMED_OUT || rc == RC_NO_QUORUM) {
+        (void)snprintf(proof->waits, sizeof proof->waits, "%s", e.msg);
+    } else {
+        (void)snprintf(proof->error, sizeof proof->error, "%s", e.msg);
+    }
+    proof->tried_ms = realtime_ms();
+    if (proof->by[0] != '\0') {
+        proof->proven_ms = proof->tried_ms;
+        proof->took_ms = proof->tried_ms - begin;
+        proof->error[0] = '\0';
+    }
+}
+
+/* ---- what clusterd hears ---- */
+
+static void report(const struct boot_tester *p, const struct work_site *site)
+{
+    struct json_object *args = json_object_new_object();
+    AUTO_CLOSEDIR DIR *d = open_folder(site, "replicas");
+    int64_t proven_ms = realtime_ms(), tried_ms = 0;
+    unsigned replicas = 0, unproven = 0;
+    const struct dirent *f;
+    char text[700] = "";
+    struct proof proof;
+    struct copy c;
+
+    while (d != NULL && (f = readdir(d)) != NULL) {
+        if (!copy_of(&c, p, site, f->d_name) || !is_whole(c.replica)) {
+            continue;
+        }
+        proof_read(&proof, c.replica);
+        replicas++;
+        proven_ms = proof.proven_ms < proven_ms ? proof.proven_ms : proven_ms;
+        if (proof.error[0] != '\0') {
+            unproven++;
+            if (proof.tried_ms > tried_ms) {
+                (void)snprintf(text, sizeof text, "VM '%.*s': %s", (int)(strlen(f->d_name) - UUID_LENGTH - 1),
+                               f->d_name, proof.error);
+                tried_ms = proof.tried_ms;
+            }
+        }
+    }
+    put_text(args, "site", site->name);
+    message_put_number(args, "replicas", replicas);
+    message_put_number(args, "unproven", unproven);
+    message_put_number(args, "proven", (uint64_t)proven_ms);
+    put_text(args, "text", text);
+    (void)daemon_command(p->daemon, "site report", args, NULL); /* the next proof says it again */
+}
+
+int boot_test_next(const struct boot_tester *p, const struct work_site *site, struct err *e)
+{
+    struct proof proof;
+    struct copy c;
+    int rc = end_leftovers(p, site, e);
+
+    if (rc != RC_OK || !find_due(p, site, &c)) {
+        return rc;
+    }
+    proof_read(&proof, c.replica);
+    try(&c, &proof);
+    rc = end_copy(&c, e);
+    proof_write(&proof, c.replica);
+    report(p, site);
+    return rc == RC_OK ? 1 : rc;
+}

@@ -1,0 +1,129 @@
+#include "replica/failover/compatibility.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "domain/size.h"
+#include "domain/xml_read.h"
+#include "external/remote.h"
+#include "replica/store/definition.h"
+#include "replica/store/store_impl.h"
+
+#define OPEN_MS 10000
+
+static size_t count(const struct domain *d)
+{
+    size_t n = d->n_devices;
+
+    for (size_t i = 0; i < d->n_disks; i++) {
+        n += d->disks[i].below == 0;
+    }
+    return n;
+}
+
+/* Which of its own arguments for QEMU could change the machine: all but those that only watch it. */
+static bool changes_machine(const xmlNode *argument)
+{
+    static const char *const watch[] = {"-qmp", "-monitor", "-D", "-d", "-trace", "-msg"};
+    xmlChar *value = xmlGetNoNsProp(argument, (const xmlChar *)"value");
+    bool changes = value != NULL && value[0] == '-';
+
+    for (size_t i = 0; i < sizeof watch / sizeof watch[0] && changes; i++) {
+        changes = strcmp((const char *)value, watch[i]) != 0;
+    }
+    xmlFree(value);
+    return changes;
+}
+
+static bool has_arguments(const struct domain *d)
+{
+    const xmlNode *root = xmlDocGetRootElement(d->tree);
+    bool has = false;
+
+    for (const xmlNode *n = root->children; n != NULL; n = n->next) {
+        if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "commandline") == 0) {
+            for (const xmlNode *a = n->children; a != NULL; a = a->next) {
+                has = has || (a->type == XML_ELEMENT_NODE && changes_machine(a));
+            }
+        }
+    }
+    return has;
+}
+
+/* What does not come along QEMU would miss in the saved memory. */
+static void name_lost(const struct domain *was, const struct domain *is, struct errs *all)
+{
+    const char *lost = has_arguments(was) ? "custom QEMU arguments" : "";
+
+    if (count(was) != count(is)) {
+        lost = "a disk or device that is not replicated";
+    }
+    if (lost[0] != '\0') {
+        (void)errs_keep(
+            all, err_set(errs_next(all), RC_REFUSED,
+                         "the VM has %s, so its saved memory cannot be restored at the replica site", lost));
+    }
+}
+
+static int ask_host(const char *raw, const char *xml, uint64_t *memory_mib, struct errs *all)
+{
+    CLEANUP(domain_fini) struct domain was = {.tree = NULL};
+    CLEANUP(domain_fini) struct domain is = {.tree = NULL};
+    struct remote here;
+    struct err *e = errs_next(all);
+    int rc = domain_load(raw, strlen(raw), "the definition from the other site", &was, e);
+
+    rc = rc == RC_OK ? domain_load(xml, strlen(xml), "the VM's definition", &is, e) : rc;
+    if (rc == RC_OK) {
+        *memory_mib = domain_size(&is).current_mib;
+        name_lost(&was, &is, all);
+        rc = remote_open(&here, "qemu:///system", OPEN_MS, errs_next(all));
+        (void)errs_keep(all, rc);
+        if (rc == RC_OK) {
+            (void)remote_check_hardware(&here, &was, all);
+            (void)remote_map_networks(&is, &here, "", all);
+        }
+        remote_close(&here);
+    }
+    return rc;
+}
+
+static int join(const struct errs *all, struct err *e)
+{
+    char text[900] = "";
+
+    for (unsigned i = 0; i < all->n; i++) {
+        size_t used = strlen(text);
+
+        (void)snprintf(text + used, sizeof text - used, "%s%s%s%s", i > 0 ? "; " : "", all->v[i].msg,
+                       all->v[i].hint[0] != '\0' ? ": " : "", all->v[i].hint);
+    }
+    return all->n == 0
+               ? RC_OK
+               : err_set(e, RC_REFUSED,
+                         "the VM cannot be resumed from its saved memory at the replica site: %s", text);
+}
+
+int compatibility_check(struct store *s, struct json_object *networks, uint64_t *memory_mib, struct err *e)
+{
+    struct placed_disk *image = calloc(DELTA_DISKS_MAX, sizeof *image);
+    struct errs all = {.n = 0};
+    AUTO_FREE char *judged = NULL;
+    AUTO_FREE char *xml = NULL;
+    const char *raw = NULL;
+    unsigned images = 0;
+    int rc = image != NULL ? store_images(s, 0, image, &images, &raw, e)
+                           : err_set(e, RC_NO_MEMORY, "out of memory");
+
+    rc = rc == RC_OK ? store_definition(raw, image, images, &judged, e) : rc;
+    if (rc == RC_OK && raw != NULL) {
+        xml = adapt_definition(judged, networks, false, "", e);
+        rc = xml != NULL ? ask_host(raw, xml, memory_mib, &all) : e->rc;
+        rc = all.n > 0 ? join(&all, e) : rc;
+    }
+    free(image);
+    return rc;
+}

@@ -1,0 +1,632 @@
+#include "replica/failover/switchover.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/ocf.h"
+#include "common/cleanup.h"
+#include "common/json_access.h"
+#include "common/net_disk.h"
+#include "common/rc.h"
+#include "disk/state.h"
+#include "domain/domain.h"
+#include "move/precopy.h"
+#include "replica/protocol/clock.h"
+#include "replica/protocol/notes.h"
+#include "replica/send/schedule.h"
+#include "replica/send/send.h"
+#include "replica/store/store.h"
+#include "replica/send/tasks.h"
+#include "volume/lvm.h"
+
+/* ---- the VM's own site ---- */
+
+/* The wishes that were answered, the last ones: each is seen again as long as it stands. */
+struct answered {
+    uint64_t wish[WISHES_MAX];
+    unsigned next;
+};
+
+static bool is_answered(const struct answered *a, uint64_t wish)
+{
+    for (unsigned i = 0; i < WISHES_MAX; i++) {
+        if (a->wish[i] == wish) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Why the VM stays, for the operator there. */
+static int refuse(struct sender *to, const struct wish *w, const struct err *why, struct err *e)
+{
+    const struct work_vm *none = to->vm;
+    struct work_vm vm = *none;
+    char text[WISH_SAID];
+    enum given said;
+    int rc;
+
+    (void)snprintf(vm.uuid, sizeof vm.uuid, "%.39s", w->uuid);
+    (void)snprintf(vm.name, sizeof vm.name, "%.39s", w->uuid); /* the other site finds it by that */
+    (void)snprintf(text, sizeof text, "%.250s%s%.130s", why->msg, why->hint[0] != '\0' ? "; " : "",
+                   why->hint);
+    to->vm = &vm;
+    rc = send_gift(to, &(struct gift){.wish = w->number, .refused = true, .text = text}, &said, e);
+    to->vm = none;
+    return rc;
+}
+
+/* Without a quorum nothing can be promised, and nothing is said: another node may be able to, or soon this
+ * one. */
+static bool is_definite(int rc)
+{
+    return rc != RC_NO_QUORUM && rc != RC_UNREACHABLE && rc != RC_TIMED_OUT && rc != RC_BUSY;
+}
+
+static int hand_over(struct sender *to, const struct daemon *daemon, struct answered *known,
+                     const struct wish *w, struct err *e)
+{
+    struct json_object *args = json_object_new_object();
+    struct err why = ERR_INIT;
+    int rc;
+
+    put_text(args, "uuid", w->uuid);
+    put_text(args, "site", to->site->name);
+    message_put_number(args, "wish", w->number);
+    put_bool(args, "memory", w->memory != WISH_SHUTDOWN);
+    if (w->memory == WISH_PRECOPY) {
+        put_bool(args, "precopy", true);
+    }
+    rc = daemon_command(daemon, "replica give", args, &why);
+    if (!is_definite(rc)) {
+        return RC_OK;
+    }
+    known->wish[known->next++ % WISHES_MAX] = w->number;
+    return rc == RC_OK ? RC_OK : refuse(to, w, &why, e);
+}
+
+int switchover_listen(struct sender *to, const struct daemon *daemon, struct err *e)
+{
+    struct answered known = {.next = 0};
+
+    for (;;) {
+        struct wish wish[WISHES_MAX];
+        unsigned n = 0;
+        int rc = send_wishes(to, wish, &n, e);
+
+        for (unsigned i = 0; i < n && rc == RC_OK; i++) {
+            if (!is_answered(&known, wish[i].number)) {
+                rc = hand_over(to, daemon, &known, &wish[i], e);
+            }
+        }
+        if (rc != RC_OK) {
+            return rc;
+        }
+    }
+}
+
+static void read_figures(const struct work_vm *vm, struct figures *f)
+{
+    char folder[4200];
+
+    (void)snprintf(folder, sizeof folder, "%.4096s/.clusterd/replica/%s", vm->folder, vm->uuid);
+    figures_read(f, folder, false);
+}
+
+/* Since the moment of its newest point, in which it did already. */
+static int64_t stands_still_ms(const struct work_vm *vm)
+{
+    struct figures f;
+    int64_t ms;
+
+    read_figures(vm, &f);
+    ms = realtime_ms() - f.point_ms;
+    return f.point_ms > 0 && ms > 0 ? ms : 0;
+}
+
+/* H1: its stop or save is over, and has failed. */
+static bool stays(const struct work_vm *vm)
+{
+    return (vm->running || vm->suspended) && !vm->busy;
+}
+
+/* For the operator there. */
+static const char *what_is_done(const struct work_vm *vm, bool whole)
+{
+    if (stays(vm)) {
+        return vm->error[0] != '\0'
+                   ? vm->error
+                   : "the VM is still running at the primary site, because its stop failed or was cancelled";
+    }
+    if (!vm->off) {
+        return vm->leaving ? "the VM keeps running at the primary site while its last changes are sent"
+                           : "the VM is shutting down at the primary site";
+    }
+    if (!whole) {
+        return vm->memory[0] != '\0'
+                   ? "the VM's memory was saved at the primary site and is being sent to the replica site"
+                   : "the VM is stopped at the primary site, and its last changes are being sent";
+    }
+    return "all of the VM's changes have arrived at the replica site";
+}
+
+int switchover_report(struct sender *to, bool whole, enum given *said, struct err *e)
+{
+    const struct work_vm *vm = to->vm;
+    const struct gift g = {
+        .still_ms = vm->memory[0] != '\0' ? stands_still_ms(vm) : 0,
+        .wish = vm->wish,
+        .whole = whole && vm->off,
+        .refused = stays(vm),
+        .ran = vm->ran,
+        .memory = vm->memory[0] != '\0',
+        .text = to->precopy ? "the VM keeps running at the primary site while its memory is sent"
+                            : what_is_done(vm, whole),
+    };
+
+    int rc = send_gift(to, &g, said, e);
+
+    return rc == RC_BUSY ? RC_OK : rc; /* it is being taken over, or its last changes are being stored */
+}
+
+/* The agent has waited for the cycle in which the VM stood still; without one the site lacks something. */
+static int check_still(const struct work_vm *vm, struct err *e)
+{
+    struct figures f;
+
+    read_figures(vm, &f);
+    return (uint64_t)f.still == vm->memory_tag
+               ? RC_OK
+               : err_set(e, RC_REFUSED,
+                         "the VM's memory was saved, but the replica site has not confirmed that it received "
+                         "the VM's last disk writes");
+}
+
+int switchover_send_memory(struct sender *to, struct err *e)
+{
+    const struct work_vm *vm = to->vm;
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    char path[4200], sum[33];
+    CLEANUP(state_fini) struct state st = {0};
+    int rc = check_still(vm, e);
+    AUTO_CLOSE int fd = -1;
+
+    (void)snprintf(path, sizeof path, "%.4096s.meta", vm->memory);
+    rc = rc == RC_OK ? files_read(path, STATE_META_MAX, &b, e) : rc;
+    rc = rc == RC_OK ? state_parse((const char *)b.data, b.len, &st, e) : rc;
+    fd = rc == RC_OK ? open(vm->memory, O_RDONLY | O_CLOEXEC) : -1;
+    if (rc == RC_OK && fd < 0) {
+        rc = err_set(e, RC_IO, "cannot open '%s': %s", vm->memory, strerror(errno));
+    }
+    if (rc == RC_OK) {
+        hash_hex(st.checksum, sum);
+        rc = send_memory(to, fd, vm->wish, sum, e);
+    }
+    return rc;
+}
+
+void switchover_drop_memory(const struct work_vm *vm)
+{
+    static const char *const ends[] = {"", ".meta", ".told"}, *const unfinished[] = {".tmp", ".told"};
+    char path[4200];
+
+    for (size_t i = 0; i < sizeof ends / sizeof *ends && vm->memory[0] != '\0'; i++) {
+        (void)snprintf(path, sizeof path, "%.4096s%s", vm->memory, ends[i]);
+        (void)unlink(path);
+    }
+    for (size_t i = 0; i < sizeof unfinished / sizeof *unfinished;
+         i++) { /* the host crashed during the save */
+        (void)snprintf(path, sizeof path, "%.4096s/.clusterd/%s.save%s", vm->folder, vm->uuid, unfinished[i]);
+        (void)unlink(path);
+    }
+}
+
+/* ---- the memory of a VM that still runs ---- */
+
+#define PRECOPY_TURN_MS 3000 /* then the disks get a cycle, so that little is left for the pause */
+#define PRECOPY_POLL_MS 10
+#define SAVE_END_MS     10000
+
+/* Until the agent's result is committed, a cycle would only report that the VM is gone. */
+static void await_save_end(const struct sender *to)
+{
+    int64_t until = monotonic_ms() + SAVE_END_MS;
+    CLEANUP(work_fini) struct work now = {.port = 0};
+    const struct work_vm *vm = to->vm;
+    struct err e = ERR_INIT;
+
+    while (vm != NULL && vm->leaving && monotonic_ms() < until && work_ask(to->daemon, &now, &e) == RC_OK) {
+        vm = schedule_vm(&now, to->vm->uuid);
+        ocf_sleep_ms(5L * PRECOPY_POLL_MS);
+    }
+}
+
+/* H1: the other site has all disk writes of the paused VM. QEMU may now close its disks at any moment. */
+static bool is_flushed(const struct sender *to, const struct precopy_progress *p)
+{
+    struct figures f;
+
+    read_figures(to->vm, &f);
+    return (uint64_t)f.still == p->tag;
+}
+
+/* Sends what the agent writes, until the disks need a cycle or the agent has ended. */
+static int send_growing(struct sender *to, struct precopy_progress *p, int fd, bool flushed, struct err *e)
+{
+    int64_t until = monotonic_ms() + PRECOPY_TURN_MS;
+    int rc = RC_OK;
+
+    while (rc == RC_OK && monotonic_ms() < until && (flushed || !p->paused) && !p->ended) {
+        uint64_t written = p->written;
+
+        if (written == p->sent) {
+            ocf_sleep_ms(PRECOPY_POLL_MS);
+        } else if ((rc = send_memory_part(to, fd, to->vm->wish, written, e)) == RC_OK) {
+            p->sent = written;
+        }
+    }
+    return rc;
+}
+
+static int run_precopy(struct sender *to, struct precopy_progress *p, struct cycle_news *news, struct err *e)
+{
+    AUTO_CLOSE int fd = p->written > 0 ? open(p->file, O_RDONLY | O_CLOEXEC) : -1;
+    bool flushed = is_flushed(to, p);
+    enum given said = GIVEN_OPEN;
+    int rc = fd >= 0 && !p->paused ? switchover_report(to, false, &said, e) : RC_OK;
+
+    if (rc == RC_OK && said != GIVEN_OPEN) {
+        p->cancelled = true;
+    } else if (rc == RC_OK) {
+        rc = fd >= 0 ? send_growing(to, p, fd, flushed, e) : RC_OK;
+        rc = rc == RC_OK && !flushed && !p->ended ? cycle_run(to, news, e) : rc;
+    }
+    if (p->cancelled || p->ended) {
+        await_save_end(to);
+    }
+    return rc;
+}
+
+int switchover_precopy(struct sender *to, struct cycle_news *news, struct err *e)
+{
+    struct precopy_progress *p = precopy_attach(to->vm->uuid);
+    int rc;
+
+    to->precopy = p != NULL;
+    rc = p != NULL ? run_precopy(to, p, news, e) : cycle_run(to, news, e);
+    precopy_detach(p);
+    return rc;
+}
+
+/* ---- a move that the VM's own site begins: this side ---- */
+
+static bool is_quiet;
+static struct json_object *transcript; /* all that was */
+
+static void show_output(const char *text)
+{
+    append_text(transcript, text);
+    if (!is_quiet) {
+        (void)fprintf(stderr, "%s\n", text);
+    }
+}
+
+static int request_move(struct json_object *request, struct err *e)
+{
+    struct work_vm vm = {.name = ""};
+    CLEANUP(work_fini) struct work work = {.port = 0};
+    struct sender to;
+    int rc = work_read(&work, get_json(request, "work"), e);
+
+    if (rc == RC_OK) {
+        (void)snprintf(vm.name, sizeof vm.name, "%s", message_text(request, "vm"));
+        (void)snprintf(vm.uuid, sizeof vm.uuid, "%s", message_text(request, "uuid"));
+        (void)snprintf(vm.site, sizeof vm.site, "%s", message_text(request, "site"));
+        send_begin(&to, &work, &vm, PKI_DIR);
+        rc = send_come(&to, message_text(request, "networks"), message_flag(request, "dry"),
+                       message_flag(request, "live"), show_output, e);
+        send_end(&to);
+    }
+    return rc;
+}
+
+int switchover_move_main(void)
+{
+    AUTO_JSON struct json_object *request = json_object_from_fd(STDIN_FILENO);
+    AUTO_JSON struct json_object *answer = json_object_new_object();
+    struct json_object *result;
+    struct err e = ERR_INIT;
+    int rc;
+
+    (void)signal(SIGPIPE, SIG_IGN);
+    is_quiet = message_flag(request, "quiet");
+    transcript = json_object_new_array();
+    rc = request != NULL ? request_move(request, &e)
+                         : err_set(&e, RC_BAD_INPUT, "the request is not a JSON object");
+    put_json(answer, "rc", json_object_new_int(rc));
+    result = rc == RC_OK ? json_object_new_object() : message_of_error(&e);
+    if (rc == RC_OK) {
+        put_json(result, "said", json_object_get(transcript));
+    }
+    put_json(answer, rc == RC_OK ? "result" : "error", result);
+    (void)puts(json_object_to_json_string_ext(answer, JSON_C_TO_STRING_PLAIN));
+    json_object_put(transcript);
+    return rc == RC_OK ? 0 : 1;
+}
+
+/* ---- a move that the VM's own site begins: the other side ---- */
+
+#define BEAT_MS   1000 /* so often something is said: else the line counts as dead */
+#define LINE_SIZE 1024
+#define PROGRAM   "clusterctl: " /* what its errors begin with */
+
+struct command {
+    pid_t pid;
+    int out;
+    char line[LINE_SIZE]; /* that has not ended yet */
+    size_t len;
+    char error[400]; /* its last one */
+};
+
+static void exec_failover(const struct work_site *site, const struct request *q)
+{
+    const char *args[16] = {"clusterctl", "replica", "failover", "--live", "--from", site->name, q->name};
+    unsigned n = 7;
+    sigset_t none;
+
+    if (q->networks[0] != '\0') {
+        args[n++] = "--network";
+        args[n++] = q->networks;
+    }
+    if (q->kind == REQUEST_COME_LIVE) {
+        args[n++] = "--pre-copy";
+    }
+    if (q->dry) {
+        args[n++] = "--dry-run";
+    }
+    (void)sigemptyset(&none);
+    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    (void)signal(SIGPIPE, SIG_DFL);
+    (void)execv(CLUSTERD_CTL_PROGRAM, (char *const *)(uintptr_t)args);
+    _exit(127);
+}
+
+static int start_command(struct command *c, const struct work_site *site, const struct request *q,
+                         struct err *e)
+{
+    int fd[2], none = open("/dev/null", O_RDONLY | O_CLOEXEC);
+
+    if (none < 0 || pipe2(fd, O_CLOEXEC) < 0) {
+        return err_set(e, RC_FAILED, "cannot start clusterctl at the replica site: %s", strerror(errno));
+    }
+    *c = (struct command){.pid = fork(), .out = fd[0]};
+    if (c->pid == 0) {
+        (void)dup2(none, STDIN_FILENO);
+        (void)dup2(fd[1], STDOUT_FILENO);
+        (void)dup2(fd[1], STDERR_FILENO);
+        exec_failover(site, q);
+    }
+    (void)close(none);
+    (void)close(fd[1]);
+    return c->pid > 0
+               ? RC_OK
+               : err_set(e, RC_FAILED, "cannot start clusterctl at the replica site: %s", strerror(errno));
+}
+
+static int send_output(struct wire *wire, const char *text, bool came, struct err *e)
+{
+    struct json_object *m = message_new("said");
+
+    put_text(m, "text", text);
+    put_bool(m, "came", came);
+    return wire_send(wire, m, NULL, e);
+}
+
+/* What has come of its words: each line is told. */
+static int forward_lines(struct command *c, struct wire *wire, struct err *e)
+{
+    char *end;
+    int rc = RC_OK;
+
+    c->line[c->len] = '\0';
+    while (rc == RC_OK && (end = strpbrk(c->line, "\r\n")) != NULL) {
+        *end = '\0';
+        if (strncmp(c->line, PROGRAM, strlen(PROGRAM)) == 0) {
+            (void)snprintf(c->error, sizeof c->error, "%.399s", c->line + strlen(PROGRAM));
+        } else {
+            rc = c->line[0] != '\0' ? send_output(wire, c->line, false, e) : RC_OK;
+        }
+        c->len -= (size_t)(end + 1 - c->line);
+        memmove(c->line, end + 1, c->len + 1);
+    }
+    c->len = c->len == LINE_SIZE - 1 ? 0 : c->len; /* no line of ours is so long */
+    return rc;
+}
+
+/* Until the command has ended. The line's end ends it, and is no reason not to wait for that. */
+static int forward_output(struct command *c, struct wire *wire, struct err *e)
+{
+    struct pollfd p = {c->out, POLLIN, 0};
+    int rc = RC_OK;
+    ssize_t n = 1;
+
+    while (n > 0) {
+        task_alive();
+        n = poll(&p, 1, BEAT_MS) == 0 ? 1 : read(c->out, c->line + c->len, LINE_SIZE - 1 - c->len);
+        if (rc != RC_OK) {
+            c->len = 0;
+            continue;
+        }
+        c->len += p.revents != 0 && n > 0 ? (size_t)n : 0;
+        rc = p.revents != 0 ? forward_lines(c, wire, e) : send_output(wire, "", false, e);
+        if (rc != RC_OK) {
+            (void)kill(c->pid, SIGTERM);
+        }
+    }
+    return rc;
+}
+
+int switchover_serve_move(struct wire *wire, const struct work_site *site, const struct request *q,
+                          struct err *e)
+{
+    struct command c = {.pid = -1};
+    int rc, status = 0;
+
+    if (!site->moves) {
+        (void)err_set(e, RC_DENIED, "the replica site does not allow site '%s' to migrate VMs to it",
+                      site->name);
+        err_hint(
+            e,
+            "run one of these at the replica site. To allow incoming migrations: clusterctl site accept %s "
+            "--volume VOLUME --moves. To start this migration there: clusterctl replica failover --live %s",
+            site->name, q->name);
+        return RC_DENIED;
+    }
+    rc = start_command(&c, site, q, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = forward_output(&c, wire, e);
+    (void)close(c.out);
+    while (waitpid(c.pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return WIFEXITED(status) && WEXITSTATUS(status) == 0
+               ? send_output(wire, "", true, e)
+               : err_set(e, RC_REFUSED, "%s",
+                         c.error[0] != '\0' ? c.error : "the failover command at the replica site failed");
+}
+
+/* ---- failback ---- */
+
+#define COPIED "old-disks-copied"
+
+/* It is off, and that site has taken it over: RC_OK. */
+static int check_theirs(struct json_object *vm, const char *uuid, const char *site, struct err *e)
+{
+    struct json_object *replica = get_json(vm, "replica");
+    const char *state = message_text(replica, "state");
+
+    if (strcmp(message_text(vm, "uuid"), uuid) != 0 || strcmp(message_text(replica, "site"), site) != 0) {
+        return RC_NOT_FOUND;
+    }
+    if (strcmp(state, "leaving") == 0) {
+        return err_set(e, RC_BUSY, "the former primary site has not yet been notified of the VM's failover");
+    }
+    return strcmp(state, "taken-over") == 0 && strcmp(message_text(vm, "state"), "stopped") == 0
+               ? RC_OK
+               : RC_NOT_FOUND;
+}
+
+/* H1: nothing that it had written here is missing there. */
+static bool is_planned(struct json_object *vm)
+{
+    return message_flag(get_json(vm, "replica"), "planned");
+}
+
+/* This cluster gives the VM up first: nobody starts it from images that are received. */
+static int receive_again(const struct daemon *d, struct store *s, const char *name, struct json_object *vm,
+                         struct err *e)
+{
+    struct json_object *args;
+    int rc = notes_save_settings(s->folder, get_json(vm, "settings"), e); /* for the next failover */
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    args = json_object_new_object();
+    put_text(args, "vm", name);
+    rc = daemon_command(d, "vm remove", args, e);
+    return rc == RC_OK ? store_receive_again(s, e) : rc;
+}
+
+/* A disk that cannot be copied is sent as a whole. */
+static void copy_disk(struct store *s, const struct domain_disk *disk)
+{
+    const char *format = disk->format[0] != '\0' ? disk->format : "raw";
+    char url[NET_DISK_SIZE + 8];
+    struct err e = ERR_INIT;
+
+    if (disk->dev[0] == '/') { /* D6: the logical volumes of a stopped VM are inactive */
+        bool activated = access(disk->dev, F_OK) < 0 && lvm_volume_is(disk->dev) &&
+                         lvm_volume_activate(disk->dev, true, &e) == RC_OK;
+
+        (void)store_seed_own(s, disk->target, disk->dev, format, &e);
+        if (activated) {
+            (void)lvm_volume_activate(disk->dev, false, &e);
+        }
+    } else if (disk->source[0] == '/') {
+        (void)store_seed(s, disk->target, disk->source, &e);
+    } else if (net_disk_url(disk->source, url)) {
+        (void)store_seed_own(s, disk->target, url, format, &e);
+    }
+}
+
+static void copy_disks(struct store *s, const char *xml)
+{
+    CLEANUP(domain_fini) struct domain dom = {.tree = NULL};
+    int rc = domain_load(xml, strlen(xml), "the VM's definition", &dom, NULL);
+
+    for (size_t i = 0; rc == RC_OK && i < dom.n_disks; i++) {
+        const struct domain_disk *disk = &dom.disks[i];
+
+        if (disk->below == 0 && disk->writable && strcmp(disk->device, "disk") == 0 &&
+            !store_has_disk(s, disk->target)) {
+            copy_disk(s, disk);
+        }
+    }
+}
+
+/*
+ * That may take hours, so it goes on in a process of its own, which has the replica's lock as long; the other
+ * site comes again. A file says that it was done.
+ */
+static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
+{
+    char done[4200];
+    pid_t pid;
+
+    (void)snprintf(done, sizeof done, "%.4096s/" COPIED, s->folder);
+    if (s->newest != 0 || access(done, F_OK) == 0) {
+        return RC_OK;
+    }
+    pid = fork();
+    if (pid == 0) {
+        copy_disks(s, message_text(vm, "xml"));
+        (void)files_replace(done, "", 0, 0600, NULL);
+        _exit(0);
+    }
+    return pid < 0 ? err_set(e, RC_FAILED,
+                             "the former primary site cannot start the process that builds a replica from "
+                             "the VM's old disks")
+                   : err_set(e, RC_BUSY,
+                             "the former primary site is still building a replica from its old copy of the "
+                             "VM's disks; afterwards, only the differences will be sent to that site");
+}
+
+int switchover_prepare_failback(const struct daemon *d, const struct work_site *site, const struct request *q,
+                                const char *folder, struct err *e)
+{
+    struct err ignored = ERR_INIT;
+    AUTO_JSON struct json_object *vm = daemon_show_vm(d, q->name, &ignored);
+    CLEANUP(store_close) struct store s = STORE_INIT;
+    int rc = vm != NULL ? check_theirs(vm, q->vm, site->name, e) : RC_NOT_FOUND;
+
+    rc = rc == RC_OK ? store_open(&s, folder, true, e) : rc;
+    if (rc == RC_OK) {
+        s.limit = site->share;
+        rc = s.state == STORE_RECEIVING ? begin_copy(&s, vm, e)
+             : is_planned(vm)           ? receive_again(d, &s, q->name, vm, e)
+                                        : RC_NOT_FOUND; /* somebody may want what is here alone */
+    }
+    return rc;
+}

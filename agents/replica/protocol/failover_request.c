@@ -1,0 +1,152 @@
+#include "replica/protocol/failover_request.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/ocf.h"
+#include "common/buf.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+
+#define FOLDER      "/.wishes"
+#define FOLDER_MODE 0700
+#define FILE_MODE   0600
+#define SEEK_MS     (2 * WISH_BEAT_MS)
+#define UUID_LENGTH 36
+#define TEXT        64 /* "NUMBER MEMORY MOMENT" */
+
+static void folder_of(const char *site, char out[4096])
+{
+    (void)snprintf(out, 4096, "%.3900s" FOLDER, site);
+}
+
+static void path_of(const char *site, const char *uuid, const char *end, char out[4096])
+{
+    (void)snprintf(out, 4096, "%.3900s" FOLDER "/%.40s%s", site, uuid, end);
+}
+
+/* ---- the command ---- */
+
+int failover_request_refresh(const char *site, const struct wish *w, struct err *e)
+{
+    char path[4096], text[TEXT];
+    struct timespec now;
+    int n, rc;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    n = snprintf(text, sizeof text, "%" PRIu64 " %d %lld.%09ld", w->number, (int)w->memory,
+                 (long long)now.tv_sec, now.tv_nsec);
+    folder_of(site, path);
+    rc = files_mkdirs(path, FOLDER_MODE, e);
+    path_of(site, w->uuid, "", path);
+    return rc == RC_OK ? files_replace(path, text, (size_t)n, FILE_MODE, e) : rc;
+}
+
+void failover_request_remove(const char *site, const char *uuid)
+{
+    char path[4096];
+
+    path_of(site, uuid, "", path);
+    (void)unlink(path);
+    path_of(site, uuid, ".said", path);
+    (void)unlink(path);
+}
+
+/* ---- the line ---- */
+
+/* What the file has now; "": there is none. */
+static void look(const char *site, const char *uuid, char text[TEXT])
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    char path[4096];
+
+    path_of(site, uuid, "", path);
+    text[0] = '\0';
+    if (files_read(path, TEXT - 1, &b, NULL) == RC_OK) {
+        (void)snprintf(text, TEXT, "%s", (const char *)b.data);
+    }
+}
+
+unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX])
+{
+    char folder[4096], was[WISHES_MAX][TEXT], now[TEXT];
+    unsigned n = 0, living = 0;
+    int memory = 0;
+    const struct dirent *f;
+    DIR *d;
+
+    folder_of(site, folder);
+    d = opendir(folder);
+    while (d != NULL && n < WISHES_MAX && (f = readdir(d)) != NULL) {
+        if (strlen(f->d_name) == UUID_LENGTH) {
+            (void)snprintf(out[n].uuid, sizeof out[n].uuid, "%.39s", f->d_name);
+            look(site, out[n].uuid, was[n]);
+            n++;
+        }
+    }
+    if (d != NULL) {
+        (void)closedir(d);
+    }
+    ocf_sleep_ms(SEEK_MS);
+    for (unsigned i = 0; i < n; i++) {
+        look(site, out[i].uuid, now);
+        if (now[0] != '\0' && strcmp(now, was[i]) != 0 &&
+            sscanf(now, "%" SCNu64 " %d", &out[i].number, &memory) == 2) { /* else its command has died */
+            out[i].memory = wish_memory_of(memory);
+            out[living++] = out[i];
+        }
+    }
+    return living;
+}
+
+bool failover_request_is_active(const char *site, const char *uuid, long ms)
+{
+    char was[TEXT], now[TEXT];
+
+    look(site, uuid, was);
+    for (long waited = 0; waited < ms; waited += WISH_BEAT_MS / 2) {
+        ocf_sleep_ms(WISH_BEAT_MS / 2);
+        look(site, uuid, now);
+        if (now[0] != '\0' && strcmp(now, was) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- what is said ---- */
+
+void failover_request_set_status(const char *site, const char *uuid, const char *text)
+{
+    char path[4096];
+
+    path_of(site, uuid, ".said", path);
+    if (text == NULL) {
+        (void)utimensat(AT_FDCWD, path, NULL, AT_SYMLINK_NOFOLLOW);
+    } else {
+        (void)files_replace(path, text, strlen(text), FILE_MODE, NULL);
+    }
+}
+
+int64_t failover_request_status(const char *site, const char *uuid, char text[WISH_SAID])
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    int64_t when = 0;
+    char path[4096];
+    struct stat st;
+
+    path_of(site, uuid, ".said", path);
+    text[0] = '\0';
+    if (stat(path, &st) == 0 && files_read(path, WISH_SAID - 1, &b, NULL) == RC_OK) {
+        (void)snprintf(text, WISH_SAID, "%s", (const char *)b.data);
+        when = (int64_t)st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1000000;
+    }
+    return when;
+}

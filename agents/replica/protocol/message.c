@@ -1,0 +1,220 @@
+#include "replica/protocol/message.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/json_access.h"
+#include "common/rc.h"
+
+#define DEPTH_MAX 8 /* of the JSON */
+
+/* ---- to write ---- */
+
+struct json_object *message_new(const char *type)
+{
+    struct json_object *m = json_object_new_object();
+
+    put_text(m, "type", type);
+    return m;
+}
+
+void message_put_number(struct json_object *m, const char *key, uint64_t value)
+{
+    put_int(m, key, (int64_t)value);
+}
+
+struct json_object *message_of_error(const struct err *e)
+{
+    struct json_object *m = message_new("error");
+
+    put_text(m, "code", rc_key(e->rc));
+    put_text(m, "message", e->msg);
+    put_text(m, "hint", e->hint);
+    return m;
+}
+
+int message_error(struct json_object *m, struct err *e)
+{
+    int rc;
+
+    if (!message_is(m, "error")) {
+        return RC_OK;
+    }
+    rc = rc_from_key(message_text(m, "code"));
+    (void)err_set(e, rc != RC_OK ? rc : RC_FAILED, "%s", message_text(m, "message"));
+    err_hint(e, "%s", message_text(m, "hint"));
+    return rc != RC_OK ? rc : RC_FAILED;
+}
+
+/* ---- to read ---- */
+
+const char *message_text(struct json_object *m, const char *key)
+{
+    struct json_object *value = get_typed(m, key, json_type_string);
+
+    return value != NULL ? json_object_get_string(value) : "";
+}
+
+uint64_t message_number(struct json_object *m, const char *key)
+{
+    struct json_object *value = get_typed(m, key, json_type_int);
+    int64_t n = value != NULL ? json_object_get_int64(value) : 0;
+
+    return n > 0 ? (uint64_t)n : 0;
+}
+
+bool message_flag(struct json_object *m, const char *key)
+{
+    return json_object_get_boolean(get_typed(m, key, json_type_boolean));
+}
+
+bool message_is(struct json_object *m, const char *type)
+{
+    return strcmp(message_text(m, "type"), type) == 0;
+}
+
+int message_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e)
+{
+    *len = (size_t)head[0] << 24 | (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
+    return *len > 0 && *len <= MESSAGE_MAX ? RC_OK
+                                           : err_set(e, RC_BAD_INPUT,
+                                                     "invalid message length (%zu bytes); check that the "
+                                                     "remote address belongs to a clusterd site",
+                                                     *len);
+}
+
+int message_read(const void *text, size_t len, struct json_object **m, size_t *data, struct err *e)
+{
+    struct json_tokener *tok = json_tokener_new_ex(DEPTH_MAX);
+    uint64_t bytes;
+
+    *m = NULL;
+    *data = 0;
+    if (tok == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    json_tokener_set_flags(tok, json_strict_flags(text, len));
+    *m = len <= MESSAGE_MAX ? json_tokener_parse_ex(tok, text, (int)len) : NULL;
+    if (!json_object_is_type(*m, json_type_object) || json_tokener_get_parse_end(tok) != len) {
+        json_object_put(*m);
+        *m = NULL;
+    }
+    json_tokener_free(tok);
+    bytes = message_number(*m, "bytes");
+    if (*m == NULL || message_text(*m, "type")[0] == '\0' || bytes > MESSAGE_DATA_MAX) {
+        json_object_put(*m);
+        *m = NULL;
+        return err_set(e, RC_BAD_INPUT, "cannot parse a message from the other site");
+    }
+    *data = (size_t)bytes;
+    return RC_OK;
+}
+
+/* ---- what is asked ---- */
+
+static const struct kind_row {
+    const char *type;
+    bool vm, disk; /* that it has to name */
+} kinds[] = {
+    [REQUEST_HELLO] = {"hello", false, false},
+    [REQUEST_STATE] = {"state", true, false},
+    [REQUEST_OFFER] = {"offer", true, false},
+    [REQUEST_DATA] = {"data", false, false},
+    [REQUEST_SUMS] = {"sums", true, true},
+    [REQUEST_WISHES] = {"wishes", false, false},
+    [REQUEST_GIVE] = {"give", true, false},
+    [REQUEST_MEMORY] = {"memory", true, false},
+    [REQUEST_COME] = {"come", true, false},
+    [REQUEST_COME_LIVE] = {"come-live", true, false},
+    [REQUEST_MEMORY_PART] = {"memory-part", true, false},
+};
+
+/* As libvirt writes them: in lower case, so that each VM has one name for its folder. */
+static bool is_uuid(const char *text)
+{
+    if (strlen(text) != 36) {
+        return false;
+    }
+    for (unsigned i = 0; i < 36; i++) {
+        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
+
+        if (dash ? text[i] != '-' : strchr("0123456789abcdef", text[i]) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_disk(const char *text)
+{
+    size_t len = strlen(text);
+
+    return len > 0 && len < sizeof((struct request *)0)->disk &&
+           strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789") == len;
+}
+
+static uint32_t small_number(struct json_object *m, const char *key)
+{
+    uint64_t n = message_number(m, key);
+
+    return n <= UINT32_MAX ? (uint32_t)n : UINT32_MAX;
+}
+
+/* What is for people may have been cut in the middle of a letter: it is shown, and means nothing. */
+static void read_switch(struct json_object *m, struct request *r)
+{
+    (void)snprintf(r->priority, sizeof r->priority, "%s", message_text(m, "priority"));
+    r->every_ms = small_number(m, "every_ms");
+    r->limit = message_number(m, "limit");
+    r->wish = message_number(m, "wish");
+    r->whole = message_flag(m, "whole");
+    r->refused = message_flag(m, "refused");
+    r->ran = message_flag(m, "ran");
+    r->memory = message_flag(m, "memory");
+    r->still_ms = (int64_t)message_number(m, "still_ms");
+    r->dry = message_flag(m, "dry");
+    (void)snprintf(r->sum, sizeof r->sum, "%s", message_text(m, "sum"));
+    (void)snprintf(r->text, sizeof r->text, "%s", message_text(m, "text"));
+    (void)snprintf(r->networks, sizeof r->networks, "%s", message_text(m, "networks"));
+}
+
+int request_read(struct json_object *m, struct request *r, struct err *e)
+{
+    const char *type = message_text(m, "type");
+    unsigned k = 0;
+
+    memset(r, 0, sizeof *r);
+    while (k < sizeof kinds / sizeof kinds[0] && strcmp(kinds[k].type, type) != 0) {
+        k++;
+    }
+    if (k == sizeof kinds / sizeof kinds[0]) {
+        return err_set(e, RC_USAGE,
+                       "the clusterd version at the replica site does not support request '%.40s'", type);
+    }
+    r->kind = (enum request_kind)k;
+    if (kinds[k].vm && (!is_uuid(message_text(m, "vm")) || !name_valid(message_text(m, "name")))) {
+        return err_set(e, RC_BAD_INPUT,
+                       "protocol error: request '%s' from the other site has no valid VM name or UUID", type);
+    }
+    if (kinds[k].disk && !is_disk(message_text(m, "disk"))) {
+        return err_set(e, RC_BAD_INPUT,
+                       "protocol error: request '%s' from the other site has no valid disk name", type);
+    }
+    (void)snprintf(r->vm, sizeof r->vm, "%s", kinds[k].vm ? message_text(m, "vm") : "");
+    (void)snprintf(r->name, sizeof r->name, "%s", kinds[k].vm ? message_text(m, "name") : "");
+    (void)snprintf(r->disk, sizeof r->disk, "%s", kinds[k].disk ? message_text(m, "disk") : "");
+    r->point = message_number(m, "point");
+    r->base = message_number(m, "base");
+    r->size = message_number(m, "size");
+    r->first = message_number(m, "first");
+    r->part = small_number(m, "part");
+    r->points = small_number(m, "points");
+    r->count = small_number(m, "count");
+    read_switch(m, r);
+    r->pending = get_typed(m, "pending", json_type_int) != NULL ? (int64_t)message_number(m, "pending") : -1;
+    if (guest_address_valid(message_text(m, "address"))) {
+        (void)snprintf(r->address, sizeof r->address, "%s", message_text(m, "address"));
+    }
+    return RC_OK;
+}

@@ -1,0 +1,204 @@
+#include "replica/protocol/notes.h"
+
+#include <fcntl.h>
+#include <json-c/json.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "common/cleanup.h"
+#include "common/json_access.h"
+#include "common/rc.h"
+#include "replica/protocol/message.h"
+
+#define FILE_MAX 65536
+#define PROOF    "proof.json"
+#define WORD     "source.json"
+
+/* Replaces a file of a folder as a whole, without waiting for the disk. Takes o over. */
+static void notes_replace(const char *folder, const char *name, struct json_object *o)
+{
+    const char *text = json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN);
+    char path[4200], new[4210];
+    int fd;
+
+    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
+    (void)snprintf(new, sizeof new, "%s.new", path);
+    fd = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd >= 0) {
+        bool whole = write(fd, text, strlen(text)) == (ssize_t)strlen(text);
+
+        whole = close(fd) == 0 && whole;
+        (void)(whole ? rename(new, path) : unlink(new));
+    }
+    (void)json_object_put(o);
+}
+
+struct json_object *notes_read(const char *folder, const char *name)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    char path[4200];
+
+    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
+    return files_read(path, FILE_MAX, &b, NULL) == RC_OK ? json_tokener_parse((const char *)b.data) : NULL;
+}
+
+int notes_save_settings(const char *folder, struct json_object *settings, struct err *e)
+{
+    const char *text = json_object_to_json_string(settings);
+    char path[4200];
+
+    (void)snprintf(path, sizeof path, "%.4096s/" NOTES_SETTINGS, folder);
+    return files_replace(path, text, strlen(text), 0600, e);
+}
+
+/* ---- whether it comes up ---- */
+
+struct json_object *proof_json(const struct proof *p)
+{
+    struct json_object *o = json_object_new_object();
+
+    put_int(o, "proven_ms", p->proven_ms);
+    put_int(o, "tried_ms", p->tried_ms);
+    put_int(o, "took_ms", p->took_ms);
+    put_text(o, "by", p->by);
+    put_text(o, "error", p->error);
+    put_text(o, "waits", p->waits);
+    return o;
+}
+
+void proof_read(struct proof *p, const char *folder)
+{
+    AUTO_JSON struct json_object *o = notes_read(folder, PROOF);
+
+    *p = (struct proof){.proven_ms = (int64_t)message_number(o, "proven_ms"),
+                        .tried_ms = (int64_t)message_number(o, "tried_ms"),
+                        .took_ms = (int64_t)message_number(o, "took_ms")};
+    (void)snprintf(p->by, sizeof p->by, "%s", message_text(o, "by"));
+    (void)snprintf(p->error, sizeof p->error, "%s", message_text(o, "error"));
+    (void)snprintf(p->waits, sizeof p->waits, "%s", message_text(o, "waits"));
+}
+
+void proof_write(const struct proof *p, const char *folder)
+{
+    notes_replace(folder, PROOF, proof_json(p));
+}
+
+void proof_forget(const char *folder)
+{
+    char path[4200];
+
+    (void)snprintf(path, sizeof path, "%s/" PROOF, folder);
+    (void)unlink(path);
+}
+
+/* ---- what the VM's own site has said ---- */
+
+struct json_object *last_word_json(const struct last_word *w)
+{
+    struct json_object *o = json_object_new_object();
+
+    put_int(o, "heard_ms", w->heard_ms);
+    put_int(o, "since_ms", w->since_ms);
+    if (w->pending_bytes >= 0) {
+        put_int(o, "pending_bytes", w->pending_bytes);
+    }
+    put_text(o, "address", w->address);
+    return o;
+}
+
+void last_word_read(struct last_word *w, const char *folder)
+{
+    AUTO_JSON struct json_object *o = notes_read(folder, WORD);
+    bool counted =
+        json_object_is_type(o, json_type_object) && json_object_object_get_ex(o, "pending_bytes", NULL);
+
+    *w = (struct last_word){.heard_ms = (int64_t)message_number(o, "heard_ms"),
+                            .since_ms = (int64_t)message_number(o, "since_ms"),
+                            .pending_bytes = counted ? (int64_t)message_number(o, "pending_bytes") : -1};
+    (void)snprintf(w->address, sizeof w->address, "%s", message_text(o, "address"));
+}
+
+void last_word_write(const struct last_word *w, const char *folder)
+{
+    notes_replace(folder, WORD, last_word_json(w));
+}
+
+/* ---- figures ---- */
+
+#define STATE   "state.json"
+#define LARGE   (4u << 20) /* bytes: of less the line is not what takes the time */
+#define MEAN_OF 100        /* cycles: the means follow what has changed since */
+
+static const struct {
+    const char *name;
+    size_t at;
+} members[] = {
+#define M(name)                                                                                              \
+    {                                                                                                        \
+#name, offsetof(struct figures, name)                                                                \
+    }
+    M(point_ms),   M(cycles_done), M(cycles_missed), M(last_bytes), M(last_ms),
+    M(mean_bytes), M(mean_ms),     M(pending_bytes), M(tried_ms),   M(disk_bytes),
+    M(still),      M(line_rate),   M(copied_bytes),  M(copy_bytes),
+#undef M
+};
+
+#define MEMBERS (sizeof members / sizeof *members)
+
+static const char *name_of(bool backup)
+{
+    return backup ? "backup.json" : STATE;
+}
+
+void figures_read(struct figures *f, const char *folder, bool backup)
+{
+    AUTO_JSON struct json_object *o = notes_read(folder, name_of(backup));
+
+    memset(f, 0, sizeof *f);
+    for (size_t i = 0; i < MEMBERS; i++) {
+        *(int64_t *)((char *)f + members[i].at) = json_object_get_int64(get_json(o, members[i].name));
+    }
+}
+
+void figures_write(const struct figures *f, const char *folder, bool backup)
+{
+    struct json_object *o = json_object_new_object();
+
+    for (size_t i = 0; i < MEMBERS; i++) {
+        put_int(o, members[i].name, *(const int64_t *)((const char *)f + members[i].at));
+    }
+    notes_replace(folder, name_of(backup), o);
+}
+
+static int64_t mean(int64_t mean, int64_t next, int64_t n)
+{
+    return mean + (next - mean) / (n < MEAN_OF ? n : MEAN_OF);
+}
+
+void figures_done(struct figures *f, int64_t begin, int64_t now, uint64_t bytes)
+{
+    f->cycles_done++;
+    f->last_bytes = (int64_t)bytes;
+    f->last_ms = now - begin;
+    f->line_rate = bytes >= LARGE && f->last_ms > 0 ? f->last_bytes * 1000 / f->last_ms : f->line_rate;
+    f->copied_bytes = f->copy_bytes = 0;
+    f->mean_bytes = mean(f->mean_bytes, f->last_bytes, f->cycles_done);
+    f->mean_ms = mean(f->mean_ms, f->last_ms, f->cycles_done);
+    f->pending_bytes = 0;
+    f->tried_ms = now;
+}
+
+void figures_failed(struct figures *f, int64_t now, uint32_t every_ms)
+{
+    if (f->tried_ms == 0 || now - f->tried_ms > 10 * (int64_t)every_ms) {
+        f->tried_ms = now; /* it was off, or paused, meanwhile */
+    }
+    if (every_ms > 0 && now - f->tried_ms >= every_ms) {
+        f->cycles_missed++;
+        f->tried_ms += every_ms;
+    }
+}

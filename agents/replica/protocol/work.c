@@ -1,0 +1,164 @@
+#include "replica/protocol/work.h"
+
+#include <gnutls/crypto.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/json.h"
+#include "common/json_access.h"
+#include "common/rc.h"
+
+/* False: it is longer than there is room, so it would name something else. */
+static bool text(struct json_object *o, const char *key, char *out, size_t size)
+{
+    const char *value = message_text(o, key);
+
+    if (strlen(value) >= size) {
+        return false;
+    }
+    (void)snprintf(out, size, "%s", value);
+    return true;
+}
+
+static bool read_site(struct json_object *o, struct work_site *s)
+{
+    memset(s, 0, sizeof *s);
+    s->share = message_number(o, "share");
+    s->hears = message_flag(o, "hears");
+    s->prove = message_flag(o, "prove");
+    s->moves = message_flag(o, "moves");
+    return text(o, "name", s->name, sizeof s->name) && name_valid(s->name) &&
+           text(o, "addresses", s->addresses, sizeof s->addresses) &&
+           text(o, "peer", s->peer, sizeof s->peer) && text(o, "secret", s->secret, sizeof s->secret) &&
+           text(o, "secret_hash", s->secret_hash, sizeof s->secret_hash) &&
+           text(o, "folder", s->folder, sizeof s->folder);
+}
+
+static bool read_vm(struct json_object *o, struct work_vm *v)
+{
+    memset(v, 0, sizeof *v);
+    v->running = message_flag(o, "running");
+    v->suspended = message_flag(o, "suspended");
+    v->off = message_flag(o, "off");
+    v->paused = message_flag(o, "paused");
+    v->sync = message_number(o, "sync");
+    v->asked = message_number(o, "asked");
+    v->busy = message_flag(o, "busy");
+    v->ran = message_flag(o, "ran");
+    v->leaving = message_flag(o, "leaving");
+    v->memory_tag = message_number(o, "memory_tag");
+    (void)snprintf(v->error, sizeof v->error, "%s", message_text(o, "error"));
+    v->wish = message_number(o, "wish");
+    v->changed = message_number(o, "changed");
+    v->every_ms = (uint32_t)message_number(o, "every_ms");
+    v->points = (uint32_t)message_number(o, "points");
+    v->limit = message_number(o, "limit");
+    v->begin_ms = (int64_t)message_number(o, "begin_ms");
+    v->proven_ms = (int64_t)message_number(o, "proven_ms");
+    return text(o, "name", v->name, sizeof v->name) && name_valid(v->name) &&
+           text(o, "priority", v->priority, sizeof v->priority) && text(o, "uuid", v->uuid, sizeof v->uuid) &&
+           v->uuid[0] != '\0' && text(o, "site", v->site, sizeof v->site) &&
+           text(o, "hours", v->hours, sizeof v->hours) && text(o, "address", v->address, sizeof v->address) &&
+           text(o, "memory", v->memory, sizeof v->memory) && text(o, "disks", v->disks, sizeof v->disks) &&
+           text(o, "folder", v->folder, sizeof v->folder);
+}
+
+int work_read(struct work *w, struct json_object *answer, struct err *e)
+{
+    struct json_object *sites = get_json(answer, "sites"), *vms = get_json(answer, "vms");
+    uint64_t port = message_number(answer, "port");
+
+    memset(w, 0, sizeof *w);
+    (void)text(answer, "cluster", w->cluster, sizeof w->cluster);
+    w->port = port > 0 && port <= UINT16_MAX ? (uint16_t)port : WIRE_PORT;
+    for (size_t i = 0; i < list_length(sites) && w->sites < WORK_SITES_MAX; i++) {
+        w->sites += read_site(json_object_array_get_idx(sites, i), &w->site[w->sites]);
+    }
+    w->vm = calloc(list_length(vms) + 1, sizeof *w->vm);
+    if (w->vm == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    for (size_t i = 0; i < list_length(vms); i++) {
+        w->vms += read_vm(json_object_array_get_idx(vms, i), &w->vm[w->vms]);
+    }
+    return RC_OK;
+}
+
+void work_fini(struct work *w)
+{
+    free(w->vm);
+    memset(w, 0, sizeof *w);
+}
+
+const struct work_site *work_site(const struct work *w, const char *name)
+{
+    for (unsigned i = 0; i < w->sites; i++) {
+        if (strcmp(w->site[i].name, name) == 0) {
+            return &w->site[i];
+        }
+    }
+    return NULL;
+}
+
+const struct work_site *work_peer(const struct work *w, const char *peer)
+{
+    for (unsigned i = 0; i < w->sites && peer[0] != '\0'; i++) {
+        if (strcmp(w->site[i].peer, peer) == 0) {
+            return &w->site[i];
+        }
+    }
+    return NULL;
+}
+
+const struct work_site *work_secret(const struct work *w, const char *secret)
+{
+    unsigned char sum[32];
+    char hash[WIRE_FINGERPRINT] = "";
+
+    if (secret[0] == '\0' || gnutls_hash_fast(GNUTLS_DIG_SHA256, secret, strlen(secret), sum) != 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < sizeof sum; i++) {
+        (void)snprintf(hash + 2 * i, 3, "%02x", sum[i]);
+    }
+    for (unsigned i = 0; i < w->sites; i++) {
+        if (w->site[i].peer[0] == '\0' && strcmp(w->site[i].secret_hash, hash) == 0) {
+            return &w->site[i];
+        }
+    }
+    return NULL;
+}
+
+int daemon_command(const struct daemon *d, const char *command, struct json_object *args, struct err *e)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+
+    return d->call(d->ctx, command, args, &answer, e);
+}
+
+struct json_object *daemon_show_vm(const struct daemon *d, const char *name, struct err *e)
+{
+    struct json_object *args = json_object_new_object(), *vm = NULL;
+
+    put_text(args, "vm", name);
+    put_bool(args, "xml", true);
+    return d->call(d->ctx, "vm show", args, &vm, e) == RC_OK ? vm : NULL;
+}
+
+int work_ask(const struct daemon *d, struct work *w, struct err *e)
+{
+    AUTO_JSON struct json_object *answer = NULL;
+    struct work next;
+    int rc = d->call(d->ctx, "replica work", NULL, &answer, e);
+
+    if (rc == RC_OK) {
+        rc = work_read(&next, answer, e);
+        if (rc == RC_OK) {
+            work_fini(w);
+            *w = next;
+        }
+    }
+    return rc;
+}

@@ -1,0 +1,638 @@
+#include "replica/send/capture.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libnbd.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/statvfs.h>
+#include <sys/types.h>
+#include <sys/un.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "common/cleanup.h"
+#include "common/err.h"
+#include "common/json_access.h"
+#include "common/rc.h"
+#include "replica/protocol/clock.h"
+#include "volume/volume.h"
+
+/* ---- the fleece image ---- */
+
+/* Where QEMU puts aside what the guest overwrites while a moment of its disk is read. */
+
+/* Clusters of 64 KiB: the header's, the table of reference counts, its first block, then the L1 table. */
+#define CLUSTER 65536u
+#define PER_L1  ((uint64_t)CLUSTER / 8 * CLUSTER) /* bytes of the disk for each entry of the L1 table */
+#define L1_AT   (3 * CLUSTER)
+
+struct header { /* as in QEMU's docs/interop/qcow2.txt; all numbers with the most significant byte first */
+    uint32_t magic, version;
+    uint64_t backing_at;
+    uint32_t backing_len, cluster_bits;
+    uint64_t size;
+    uint32_t encryption, l1_size;
+    uint64_t l1_at, refs_at;
+    uint32_t refs_clusters, snapshots;
+    uint64_t snapshots_at, incompatible, compatible, autoclear;
+    uint32_t refcount_order, length;
+};
+
+_Static_assert(sizeof(struct header) == 104, "the header of version 3");
+
+static int write_image(int fd, uint64_t size)
+{
+    uint64_t entries = (size + PER_L1 - 1) / PER_L1, l1_clusters = (entries * 8 + CLUSTER - 1) / CLUSTER;
+    uint64_t block_at = htobe64(2 * CLUSTER);
+    uint16_t refs[64];
+    struct header h = {
+        .magic = htobe32(0x514649fb), /* "QFI\xfb" */
+        .version = htobe32(3),
+        .cluster_bits = htobe32(16),
+        .size = htobe64(size),
+        .l1_size = htobe32((uint32_t)entries),
+        .l1_at = htobe64(L1_AT),
+        .refs_at = htobe64(CLUSTER),
+        .refs_clusters = htobe32(1),
+        .refcount_order = htobe32(4),
+        .length = htobe32(sizeof h),
+    };
+
+    if (3 + l1_clusters > sizeof refs / sizeof *refs) {
+        errno = EFBIG;
+        return -1;
+    }
+    for (size_t i = 0; i < 3 + l1_clusters; i++) {
+        refs[i] = htobe16(1);
+    }
+    return ftruncate(fd, (off_t)((3 + l1_clusters) * CLUSTER)) == 0 &&
+                   pwrite(fd, &h, sizeof h, 0) == sizeof h &&
+                   pwrite(fd, &block_at, sizeof block_at, CLUSTER) == sizeof block_at &&
+                   pwrite(fd, refs, (3 + l1_clusters) * 2, 2 * CLUSTER) == (ssize_t)((3 + l1_clusters) * 2)
+               ? 0
+               : -1;
+}
+
+/*
+ * Makes an empty qcow2 image of a disk's size, for QEMU's user. (qemu-img would take longer for that than the
+ * whole capture takes.)
+ */
+static int fleece_make(const char *path, uint64_t size, uid_t uid, gid_t gid, struct err *e)
+{
+    int rc = RC_OK;
+    AUTO_CLOSE int fd = -1;
+
+    (void)unlink(path);
+    fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0 || write_image(fd, size) < 0 || fchown(fd, uid, gid) < 0) {
+        rc = err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
+        (void)unlink(path);
+    }
+    return rc;
+}
+
+/* ---- capturing ---- */
+
+#define JOB_MS  30000 /* a job that was cancelled has ended by then, or its disk hangs */
+#define POLL_NS 2000000
+#define TURNS   "/run/clusterd/captures"
+#define TURN_MS 60000
+
+static void name_job(char out[64], const struct mark_disk *d)
+{
+    (void)snprintf(out, 64, CAPTURE_PREFIX "%s", d->name);
+}
+
+static void fleece_path(const struct capture *c, const struct mark_disk *d, char out[4096])
+{
+    (void)snprintf(out, 4096, "%s/%s.fleece", c->folder, d->name);
+}
+
+/* QEMU's words for what another job or backup is in the way of. */
+static int or_busy(int rc, struct err *e)
+{
+    static const char *const words[] = {"busy", "in use", "already running"};
+
+    for (size_t i = 0; rc == RC_FAILED && i < sizeof words / sizeof *words; i++) {
+        if (strstr(e->msg, words[i]) != NULL) {
+            e->rc = rc = RC_BUSY;
+        }
+    }
+    return rc;
+}
+
+/* RC_BUSY: the VM is being moved or saved. That must not wait for us. */
+static int capture_check_moves(const struct capture *c, struct err *e)
+{
+    static const char *const still[] = {"", "none", "completed", "failed", "cancelled"};
+    AUTO_JSON struct json_object *m = NULL;
+    bool moves;
+    int rc;
+
+    if (c->uuid != NULL && !c->leaving && lock_held(CAPTURE_LOCKS, c->uuid) == 1) {
+        return err_set(e, RC_BUSY, "another operation on the VM is in progress");
+    }
+    if (c->precopy) {
+        return RC_OK;
+    }
+    rc = qmp_call(c->qmp, "query-migrate", NULL, &m, e);
+    moves = rc == RC_OK;
+
+    for (size_t i = 0; i < sizeof still / sizeof *still; i++) {
+        moves = moves && strcmp(qmp_text(m, "status"), still[i]) != 0;
+    }
+    return moves ? err_set(e, RC_BUSY, "the VM is being migrated or saved") : rc;
+}
+
+/* ---- whoever holds a capture lives on to end it ---- */
+
+/* QEMU has one server for all of its exports, so a VM's replica and its backup are captured in turns. */
+static int take_turn(struct capture *c, struct err *e)
+{
+    c->turn = c->uuid != NULL ? lock_take(TURNS, c->uuid, TURN_MS, e) : -1;
+    return c->uuid == NULL || c->turn >= 0 ? RC_OK : c->turn;
+}
+
+static void end_turn(struct capture *c)
+{
+    if (c->turn >= 0) {
+        (void)close(c->turn);
+    }
+    c->turn = -1;
+}
+
+static void hold_on(struct capture *c)
+{
+    sigset_t term;
+
+    (void)sigemptyset(&term);
+    (void)sigaddset(&term, SIGTERM);
+    (void)sigaddset(&term, SIGINT);
+    (void)sigaddset(&term, SIGHUP);
+    (void)sigprocmask(SIG_BLOCK, &term, &c->signals);
+    c->parent = getppid();
+    c->orphaned = 0;
+    (void)prctl(PR_GET_PDEATHSIG, &c->orphaned);
+    (void)prctl(PR_SET_PDEATHSIG, 0);
+}
+
+/* What came meanwhile ends the process now. */
+static void let_go(struct capture *c)
+{
+    end_turn(c);
+    (void)prctl(PR_SET_PDEATHSIG, c->orphaned);
+    if (c->orphaned != 0 && getppid() != c->parent) {
+        (void)raise(c->orphaned);
+    }
+    (void)sigprocmask(SIG_SETMASK, &c->signals, NULL);
+}
+
+/* ---- the end ---- */
+
+static bool is_ours(const char *name)
+{
+    return strncmp(name, CAPTURE_PREFIX, sizeof CAPTURE_PREFIX - 1) == 0;
+}
+
+/* How many jobs of ours there are, or a negative code. */
+static int count_jobs(const struct capture *c, struct err *e)
+{
+    AUTO_JSON struct json_object *jobs = NULL;
+    int rc = qmp_call(c->qmp, "query-block-jobs", NULL, &jobs, e), n = 0;
+
+    for (size_t i = 0; rc == RC_OK && i < json_object_array_length(jobs); i++) {
+        n += is_ours(qmp_text(json_object_array_get_idx(jobs, i), "device"));
+    }
+    return rc == RC_OK ? n : rc;
+}
+
+static int end_jobs(const struct capture *c, struct err *e)
+{
+    const struct timespec poll = {0, POLL_NS};
+    char job[64];
+    int left;
+
+    for (unsigned i = 0; i < c->disks->disks; i++) {
+        name_job(job, &c->disks->disk[i]);
+        (void)qmp_call(c->qmp, "block-job-cancel", qmp_object("device:s", job), NULL, NULL);
+    }
+    left = count_jobs(c, e);
+    for (long waited = 0; left > 0; waited += POLL_NS / 1000000) {
+        if (waited > JOB_MS) {
+            return err_set(e, RC_TIMED_OUT,
+                           "timed out waiting for QEMU to stop its backup job; a disk may be hanging");
+        }
+        (void)nanosleep(&poll, NULL);
+        left = count_jobs(c, e);
+    }
+    return left;
+}
+
+static void drop_fleeces(const struct capture *c)
+{
+    char path[4096], node[64];
+
+    for (unsigned i = 0; i < c->disks->disks; i++) {
+        name_job(node, &c->disks->disk[i]);
+        fleece_path(c, &c->disks->disk[i], path);
+        if (access(path, F_OK) == 0) {
+            (void)qmp_call(c->qmp, "blockdev-del", qmp_object("node-name:s", node), NULL, NULL);
+            (void)unlink(path);
+        }
+    }
+}
+
+static int release(struct capture *c, struct err *e)
+{
+    int rc = RC_OK;
+
+    if (c->serving) {
+        rc = qmp_call(c->qmp, "nbd-server-stop", NULL, NULL, e); /* the exports go with it */
+        (void)unlink(c->socket);
+        c->serving = false;
+    }
+    if (rc == RC_OK && c->moment) {
+        rc = end_jobs(c, e);
+        drop_fleeces(c);
+    }
+    return rc;
+}
+
+/* ---- beginning ---- */
+
+static int add_fleece(const struct capture *c, const struct mark_disk *d, struct err *e)
+{
+    struct json_object *file, *cache;
+    char path[4096], node[64];
+    int rc;
+
+    name_job(node, d);
+    fleece_path(c, d, path);
+    rc = fleece_make(path, d->size, c->uid, c->gid, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    file = qmp_object("driver:s filename:s", "file", path);
+    cache = qmp_object("direct:b no-flush:b", false, true); /* it need not outlive anything */
+    return qmp_call(
+        c->qmp, "blockdev-add",
+        qmp_object("driver:s node-name:s file:o backing:s cache:o", "qcow2", node, file, d->node, cache),
+        NULL, e);
+}
+
+static int serve(const struct capture *c, struct err *e)
+{
+    struct json_object *addr = qmp_object("type:s data:o", "unix", qmp_object("path:s", c->socket));
+
+    return qmp_call(c->qmp, "nbd-server-start", qmp_object("addr:o", addr), NULL, e);
+}
+
+/* The moment itself. */
+static int make_mark(const struct capture *c, struct err *e)
+{
+    struct json_object *steps;
+    char job[64];
+    int rc;
+
+    if (c->point == 0) {
+        return RC_OK;
+    }
+    steps = json_object_new_array();
+    marks_steps(c->disks, c->since, c->point, steps);
+    for (unsigned i = 0; c->moment && i < c->disks->disks; i++) {
+        const struct mark_disk *d = &c->disks->disk[i];
+
+        name_job(job, d);
+        append_json(steps, qmp_action("blockdev-backup", qmp_object("job-id:s device:s target:s sync:s", job,
+                                                                    d->node, job, "none")));
+    }
+    if (c->freeze != NULL) {
+        c->freeze(c->ctx, true);
+    }
+    rc = qmp_call(c->qmp, "transaction", qmp_object("actions:o", steps), NULL, e);
+    if (c->freeze != NULL) {
+        c->freeze(c->ctx, false);
+    }
+    return rc;
+}
+
+static int export(const struct capture *c, const struct mark_disk *d, struct err *e)
+{
+    struct json_object *args;
+    char name[64], mark[80];
+
+    name_job(name, d);
+    args = qmp_object("id:s type:s node-name:s name:s", name, "nbd", c->moment ? name : d->node, name);
+    if (c->since > 0) {
+        struct json_object *list = json_object_new_array();
+
+        mark_name(mark, c->since, d);
+        append_json(list, qmp_object("node:s name:s", d->node, mark));
+        put_json(args, "bitmaps", list);
+    }
+    return qmp_call(c->qmp, "block-export-add", args, NULL, e);
+}
+
+int capture_begin(struct capture *c, struct err *e)
+{
+    struct err own = ERR_INIT;
+    int rc;
+
+    e = e != NULL ? e : &own;
+    c->serving = false;
+    if (c->point != 0 && c->since != 0 && !marks_are_settled(c->disks, c->since)) {
+        return err_set(e, RC_FAILED,
+                       "cannot read the VM's changed disk blocks, because the replication agent has not yet "
+                       "merged QEMU's dirty bitmaps (which track the changes)");
+    }
+    rc = take_turn(c, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = capture_check_moves(c, e);
+    if (rc != RC_OK) {
+        end_turn(c);
+        return rc;
+    }
+    hold_on(c);
+    rc = serve(c, e);
+    if (rc != RC_OK) { /* somebody else's server: nothing of ours has begun */
+        let_go(c);
+        return or_busy(rc, e);
+    }
+    c->serving = true;
+    for (unsigned i = 0; c->moment && i < c->disks->disks && rc == RC_OK; i++) {
+        rc = add_fleece(c, &c->disks->disk[i], e);
+    }
+    rc = rc == RC_OK ? make_mark(c, e) : rc;
+    for (unsigned i = 0; i < c->disks->disks && rc == RC_OK; i++) {
+        rc = export(c, &c->disks->disk[i], e);
+    }
+    if (rc != RC_OK) {
+        (void)release(c, NULL);
+        let_go(c);
+    }
+    return or_busy(rc, e);
+}
+
+/* ---- after it ---- */
+
+int capture_end(struct capture *c, struct err *e)
+{
+    int rc = release(c, e);
+
+    let_go(c);
+    return rc;
+}
+
+static bool is_heard(const char *path)
+{
+    struct sockaddr_un to = {.sun_family = AF_UNIX};
+    AUTO_CLOSE int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    (void)snprintf(to.sun_path, sizeof to.sun_path, "%s", path);
+    return fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0;
+}
+
+/* Files are made before what is in QEMU, and removed after it. */
+static bool has_left(const struct capture *c)
+{
+    bool left = access(c->socket, F_OK) == 0;
+    char path[4096];
+
+    for (unsigned i = 0; i < c->disks->disks && !left; i++) {
+        fleece_path(c, &c->disks->disk[i], path);
+        left = access(path, F_OK) == 0;
+    }
+    return left;
+}
+
+int capture_clear(struct capture *c, struct err *e)
+{
+    int rc = take_turn(c, e); /* else it may be somebody's who lives */
+
+    if (rc == RC_OK && has_left(c)) {
+        /* QEMU listens there until it is told not to; another life of it, or another host's, never did. */
+        c->serving = access(c->socket, F_OK) == 0 && is_heard(c->socket);
+        (void)unlink(c->socket);
+        c->moment = true;
+        rc = release(c, e);
+    }
+    end_turn(c);
+    return rc;
+}
+
+/* ---- reading through QEMU's socket ---- */
+
+#define ASK_MAX  0xffff0000u /* of an NBD question, in whole blocks */
+#define READ_MAX (1u << 20)
+#define LOOK_MS  50
+#define EXTENTS  4096
+
+struct extent {
+    uint64_t offset, len;
+    uint32_t flags;
+};
+
+struct reading {
+    struct capture *c;
+    capture_take *take;
+    void *ctx;
+    struct nbd_handle *nbd;
+    const char *disk;
+    uint64_t size;
+    uint64_t done; /* so far it is read */
+    uint8_t *data; /* READ_MAX bytes */
+    struct extent extent[EXTENTS];
+    size_t extents;
+    int64_t looked_ms;
+};
+
+static int fail(const struct reading *r, struct err *e)
+{
+    return err_set(e, RC_FAILED, "cannot read disk %s from QEMU: %s", r->disk, nbd_get_error());
+}
+
+static int connect_disk(struct reading *r, const struct mark_disk *d, struct err *e)
+{
+    char name[64], mark[80], context[120] = LIBNBD_CONTEXT_BASE_ALLOCATION;
+
+    r->disk = d->name;
+    r->size = d->size;
+    (void)snprintf(name, sizeof name, CAPTURE_PREFIX "%s", d->name);
+    if (r->c->since > 0) {
+        mark_name(mark, r->c->since, d);
+        (void)snprintf(context, sizeof context, "qemu:dirty-bitmap:%s", mark);
+    }
+    r->nbd = nbd_create();
+    if (r->nbd == NULL || nbd_set_export_name(r->nbd, name) < 0 ||
+        nbd_add_meta_context(r->nbd, context) < 0 || nbd_connect_unix(r->nbd, r->c->socket) < 0) {
+        return fail(r, e);
+    }
+    /* Without it everything would pass for clean. */
+    return nbd_can_meta_context(r->nbd, context) == 1
+               ? RC_OK
+               : err_set(e, RC_FAILED, "QEMU does not report the changed blocks of disk %s", d->name);
+}
+
+static int heard(void *arg, const char *context, uint64_t offset, uint32_t *entries, size_t n, int *error)
+{
+    struct reading *r = arg;
+
+    (void)context;
+    (void)error;
+    for (size_t i = 0; i + 1 < n && r->extents < EXTENTS; i += 2) {
+        r->extent[r->extents++] = (struct extent){offset, entries[i], entries[i + 1]};
+        offset += entries[i];
+    }
+    return 0;
+}
+
+/* Whoever wants to move the VM, and whoever writes to the volume, comes first. */
+static int look_around(struct reading *r, struct err *e)
+{
+    int64_t ms = monotonic_ms();
+    struct statvfs fs;
+
+    if (ms - r->looked_ms < LOOK_MS) {
+        return RC_OK;
+    }
+    r->looked_ms = ms;
+    if (r->c->moment && statvfs(r->c->folder, &fs) == 0 &&
+        (uint64_t)fs.f_bavail * fs.f_frsize < VOLUME_RESERVE) {
+        (void)err_set(e, RC_IO, "the volume that holds '%s' is full", r->c->folder);
+        err_hint(e,
+                 "free some space on that volume; replication then continues, and no disk changes are lost");
+        return RC_IO;
+    }
+    return capture_check_moves(r->c, e);
+}
+
+/* A piece that is not taken is where another capture goes on. */
+static int give(const struct reading *r, unsigned disk, uint64_t at, const void *data, uint64_t len,
+                struct err *e)
+{
+    int rc;
+
+    r->c->disk = disk;
+    r->c->offset = at;
+    rc = r->take(r->ctx, disk, at, data, len, e);
+    r->c->offset += rc == RC_OK ? len : 0;
+    return rc;
+}
+
+static int read_data(struct reading *r, unsigned disk, uint64_t at, uint64_t end, struct err *e)
+{
+    int rc = RC_OK;
+
+    while (at < end && rc == RC_OK) {
+        size_t n = end - at < READ_MAX ? (size_t)(end - at) : READ_MAX;
+
+        if (nbd_pread(r->nbd, r->data, n, at, 0) < 0) {
+            return fail(r, e);
+        }
+        for (size_t i = 0; i < n && rc == RC_OK; i += DELTA_BLOCK) {
+            rc = give(r, disk, at + i, r->data + i, n - i < DELTA_BLOCK ? n - i : DELTA_BLOCK, e);
+        }
+        at += n;
+        rc = rc == RC_OK ? look_around(r, e) : rc;
+    }
+    return rc;
+}
+
+static int give_zeros(const struct reading *r, unsigned disk, uint64_t at, uint64_t end, struct err *e)
+{
+    int rc = RC_OK;
+
+    while (at < end && rc == RC_OK) {
+        uint64_t next = (at / CAPTURE_ZEROS + 1) * CAPTURE_ZEROS;
+
+        next = next < end ? next : end;
+        rc = give(r, disk, at, NULL, next - at, e);
+        at = next;
+    }
+    return rc;
+}
+
+/* [r->done, end) by whole blocks, of which one is empty only if all of it is. */
+static int read_part(struct reading *r, unsigned disk, uint64_t end, bool zeros, struct err *e)
+{
+    uint64_t from = r->done, over = end % DELTA_BLOCK;
+
+    if (end < r->size && over > 0) {
+        end += zeros ? -over : DELTA_BLOCK - over;
+    }
+    end = end < r->size ? end : r->size;
+    if (end <= from) {
+        return RC_OK;
+    }
+    r->done = end;
+    return zeros ? give_zeros(r, disk, from, end, e) : read_data(r, disk, from, end, e);
+}
+
+static int read_extent(struct reading *r, unsigned disk, const struct extent *x, struct err *e)
+{
+    uint64_t end = x->offset + x->len;
+
+    if (r->c->since == 0) {
+        return read_part(r, disk, end, (x->flags & LIBNBD_STATE_ZERO) != 0, e);
+    }
+    if ((x->flags & 1) == 0) { /* else it was written */
+        r->done = end;
+        return RC_OK;
+    }
+    return read_part(r, disk, end, false, e);
+}
+
+static int read_disk(struct reading *r, unsigned disk, struct err *e)
+{
+    int rc = RC_OK;
+
+    r->done = disk == r->c->disk ? r->c->offset : 0;
+    for (uint64_t at = r->done; at < r->size && rc == RC_OK;) {
+        uint64_t ask = r->size - at < ASK_MAX ? r->size - at : ASK_MAX;
+        nbd_extent_callback hear = {.callback = heard, .user_data = r};
+
+        r->extents = 0;
+        if (nbd_block_status(r->nbd, ask, at, hear, 0) < 0 || r->extents == 0) {
+            return fail(r, e);
+        }
+        for (size_t i = 0; i < r->extents && rc == RC_OK; i++) {
+            rc = read_extent(r, disk, &r->extent[i], e);
+            at = r->extent[i].offset + r->extent[i].len;
+        }
+    }
+    return rc;
+}
+
+int capture_read(struct capture *c, capture_take *take, void *ctx, struct err *e)
+{
+    struct reading *r = calloc(1, sizeof *r);
+    int rc = RC_OK;
+
+    if (r == NULL || (r->data = malloc(READ_MAX)) == NULL) {
+        free(r);
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    r->c = c;
+    r->take = take;
+    r->ctx = ctx;
+    for (unsigned i = c->disk; i < c->disks->disks && rc == RC_OK; i++) {
+        rc = connect_disk(r, &c->disks->disk[i], e);
+        rc = rc == RC_OK ? read_disk(r, i, e) : rc;
+        if (r->nbd != NULL) {
+            (void)nbd_shutdown(r->nbd, 0); /* else QEMU's log has a line of each */
+        }
+        nbd_close(r->nbd);
+    }
+    free(r->data);
+    free(r);
+    return rc;
+}

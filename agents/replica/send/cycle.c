@@ -1,0 +1,697 @@
+#include <inttypes.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/virt.h"
+#include "common/buf.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "common/units.h"
+#include "move/last_cycle.h"
+#include "replica/protocol/clock.h"
+#include "replica/send/cycle_impl.h"
+#include "replica/send/source.h"
+#include "volume/volume.h"
+
+#define TAG_MAX   64
+#define PATIENT_S 300
+#define AGAIN_S   5
+
+/*
+ * A number that no point and no mark has had.
+ * The time, so that they grow over all nodes; and more than the greatest, should a clock have gone back.
+ */
+static uint64_t cycle_number(struct cycle *c)
+{
+    uint64_t now = (uint64_t)realtime_ms();
+
+    c->number = now > c->number ? now : c->number + 1;
+    return c->number;
+}
+
+static bool is_backup(const struct cycle *c)
+{
+    return c->to != NULL && c->to->backup;
+}
+
+static void add_disk(struct delta_head *h, const char *name, uint64_t size)
+{
+    (void)snprintf(h->disk[h->disks].name, sizeof h->disk[h->disks].name, "%s", name);
+    h->disk[h->disks++].size = size;
+}
+
+/* The head of a point that begins now, and what the VM's firmware keeps. */
+static int cycle_head(struct cycle *c, uint64_t point, struct err *e)
+{
+    const struct mark_disks *d = &c->vm->disks;
+    int rc;
+
+    firmware_disks_fini(&c->firmware);
+    rc = firmware_disks_read(&c->firmware, c->vm->xml, e);
+    if (rc == RC_OK && d->disks + c->firmware.disks > DELTA_DISKS_MAX) {
+        rc = err_set(e, RC_REFUSED,
+                     "cannot replicate or back up more than %u disks per VM; UEFI variables and TPM state "
+                     "count as disks",
+                     DELTA_DISKS_MAX);
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    memset(&c->head, 0, sizeof c->head);
+    c->head.point = point;
+    c->head.base = c->base;
+    c->head.time_ms = realtime_ms();
+    for (unsigned i = 0; i < d->disks; i++) {
+        add_disk(&c->head, d->disk[i].name, d->disk[i].size);
+    }
+    for (unsigned i = 0; i < c->firmware.disks; i++) {
+        add_disk(&c->head, c->firmware.disk[i].name, c->firmware.disk[i].data.len);
+    }
+    (void)snprintf(c->head.xml, sizeof c->head.xml, "%s", c->vm->xml);
+    return RC_OK;
+}
+
+/* ---- over the line ---- */
+
+/* Else the scheduler takes it for one that hangs. */
+static void cycle_moves(const struct cycle *c)
+{
+    if (c->to != NULL && c->to->alive != NULL) {
+        c->to->alive();
+    }
+}
+
+/* A large transfer does not begin anew for a line that is down for minutes: whether to try it again, after a
+ * while. *waited: 0 at first. */
+static bool cycle_waits(const struct cycle *c, int rc, int *waited)
+{
+    if (!wire_is_down(rc) || *waited >= PATIENT_S) {
+        return false;
+    }
+    cycle_moves(c);
+    (void)sleep(AGAIN_S);
+    *waited += AGAIN_S;
+    return true;
+}
+
+static int send_file(struct cycle *c, int fd, bool patient, struct err *e)
+{
+    int rc, waited = 0;
+
+    do {
+        rc = send_delta(c->to, fd, &c->head, NULL, NULL, e);
+    } while (patient && cycle_waits(c, rc, &waited));
+    return rc;
+}
+
+static void is_there(struct cycle *c)
+{
+    if (c->head.point < c->there.newest) {
+        return; /* a leftover in this host's own spool; another host has sent newer points since */
+    }
+    if (c->head.last) {
+        c->there.newest = c->base = c->head.point;
+        c->there.coming = 0;
+        c->figures.point_ms = c->news->point_ms = c->head.time_ms;
+        c->figures.disk_bytes = (int64_t)marks_size(&c->vm->disks);
+    } else {
+        c->there.coming = c->base = c->head.point;
+    }
+    c->there.there = true;
+}
+
+/* Sends all that waits in the spool, in its order. patient: a line that is down for some minutes is waited
+ * for.
+ */
+static int cycle_send(struct cycle *c, bool patient, struct err *e)
+{
+    int fd, rc;
+
+    while ((rc = spool_next(&c->spool, &c->head, &fd, e)) == RC_OK) {
+        off_t size = lseek(fd, 0, SEEK_END);
+
+        rc = send_file(c, fd, patient, e);
+        (void)close(fd);
+        if (rc != RC_OK) {
+            return rc;
+        }
+        c->bytes += size > 0 ? (uint64_t)size : 0;
+        spool_sent(&c->spool, &c->head);
+        is_there(c);
+    }
+    return rc == RC_NOT_FOUND ? RC_OK : rc;
+}
+
+/* ---- one moment ---- */
+
+static int put(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
+{
+    struct cycle *c = ctx;
+
+    cycle_moves(c);
+    return spool_put(&c->spool, disk, offset, data, len, e);
+}
+
+/* The other site keeps this one as a recovery point, and the guest can hold its file systems still for it. */
+static bool will_stay(const struct cycle *c)
+{
+    return c->vm->agent && (is_backup(c) || store_keeps(c->figures.point_ms, realtime_ms()));
+}
+
+/* They are small, and come whole with each point. */
+static int put_firmware(struct cycle *c, struct err *e)
+{
+    int rc = RC_OK;
+
+    for (unsigned i = 0; i < c->firmware.disks; i++) {
+        const struct buf *data = &c->firmware.disk[i].data;
+
+        for (size_t at = 0; at < data->len && rc == RC_OK; at += DELTA_BLOCK) {
+            rc = spool_put(&c->spool, c->vm->disks.disks + i, at, data->data + at, DELTA_BLOCK, e);
+        }
+    }
+    return rc;
+}
+
+static int finish_point(struct cycle *c, struct err *e)
+{
+    int rc = put_firmware(c, e);
+
+    if (rc == RC_OK && c->to != NULL && c->to->stayed_off != NULL && !c->to->stayed_off(c->to)) {
+        rc = err_set(e, RC_BUSY, "the VM may have been started while its disks were being read");
+    }
+    return rc == RC_OK ? spool_finish(&c->spool, true, e) : rc;
+}
+
+/* What was written since c->since, up to a single moment of all disks. */
+static int capture_moment(struct cycle *c, struct err *e)
+{
+    struct freeze freeze = {.uuid = c->to != NULL ? c->to->vm->uuid : ""};
+    struct capture *k = &c->vm->capture;
+    int rc, ended;
+
+    k->since = c->since;
+    k->point = cycle_number(c);
+    k->moment = true;
+    k->disk = 0;
+    k->offset = 0;
+    k->freeze = will_stay(c) ? freeze_guest : NULL;
+    k->ctx = &freeze;
+    rc = capture_begin(k, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = cycle_head(c, k->point, e);
+    c->head.quiesced = freeze.held;
+    spool_begin(&c->spool, &c->head);
+    rc = rc == RC_OK ? capture_read(k, put, c, e) : rc;
+    ended = capture_end(k, rc == RC_OK ? e : NULL);
+    rc = rc == RC_OK ? ended : rc;
+    return rc == RC_OK ? finish_point(c, e) : rc;
+}
+
+/*
+ * Nothing was written, so the disks are still as they are at the other site, and QEMU need put nothing aside
+ * to make that a point of now. 1: it is one; 0: something was written meanwhile; or a negative code.
+ */
+static int mark_still(struct cycle *c, struct err *e)
+{
+    struct capture *k = &c->vm->capture;
+    struct json_object *steps = json_object_new_array();
+    uint64_t point = cycle_number(c);
+    int rc;
+
+    marks_steps(k->disks, c->since, point, steps);
+    rc = qmp_call(k->qmp, "transaction", qmp_object("actions:o", steps), NULL, e);
+    rc = rc == RC_OK ? marks_look(k->qmp, k->disks, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (marks_dirty(k->disks, c->since) > marks_dirty(k->disks, point)) {
+        return marks_settle(k->qmp, k->disks, c->since, e);
+    }
+    rc = cycle_head(c, point, e);
+    spool_begin(&c->spool, &c->head);
+    return rc == RC_OK ? 1 : rc;
+}
+
+static int make_point(struct cycle *c, bool still, struct err *e)
+{
+    int rc = still ? mark_still(c, e) : 0;
+
+    return rc == 0 ? capture_moment(c, e) : rc == 1 ? finish_point(c, e) : rc;
+}
+
+/* ---- large transfers ---- */
+
+/*
+ * The large transfers: the first copy, what has to be compared because its marks are lost, and
+ * what has come together while the line was down.
+ *
+ * The disks are read as the VM runs, so QEMU puts nothing aside, and holds nothing while a part crosses the
+ * line. What is written meanwhile has a mark that was made before, and comes in the next round. Each block is
+ * compared with the other site's checksum first: a copy that was interrupted sends nothing twice.
+ */
+
+#define ROUNDS 8
+
+static uint64_t blocks_of(const struct mark_disk *d)
+{
+    return (d->size + DELTA_BLOCK - 1) / DELTA_BLOCK;
+}
+
+static bool has_sums(const struct cycle *c, unsigned disk, uint64_t block)
+{
+    return c->sums > 0 && disk == c->sum_disk && block >= c->sum_first && block < c->sum_first + c->sums;
+}
+
+/* The other site's checksums of the GiB that is read next. */
+static int fetch_sums(struct cycle *c, struct err *e)
+{
+    const struct capture *k = &c->vm->capture;
+    const struct mark_disk *d = &k->disks->disk[k->disk];
+    uint64_t first = k->offset / CAPTURE_ZEROS * CYCLE_SUMS, left = blocks_of(d) - first;
+    int rc, waited = 0;
+
+    if (!c->compare || has_sums(c, k->disk, k->offset / DELTA_BLOCK)) {
+        return RC_OK;
+    }
+    c->sum_disk = k->disk;
+    c->sum_first = first;
+    c->sums = left < CYCLE_SUMS ? (size_t)left : CYCLE_SUMS;
+    do {
+        rc = send_sums(c->to, d->name, first, c->sums, c->sum, e);
+    } while (cycle_waits(c, rc, &waited));
+    return rc;
+}
+
+static bool is_same(const struct block_sum *a, const struct block_sum *b)
+{
+    return a->lo == b->lo && a->hi == b->hi;
+}
+
+/* A piece that the other side lacks. data: NULL for zeros. */
+static int put_missing(struct cycle *c, unsigned disk, uint64_t offset, const void *data, uint64_t len,
+                       struct err *e)
+{
+    const char *bytes = data;
+
+    if (c->counted == NULL) {
+        return spool_put(&c->spool, disk, offset, data, len, e);
+    }
+    if (bytes != NULL && (bytes[0] != 0 || memcmp(bytes, bytes + 1, len - 1) != 0)) {
+        *c->counted += len;
+    }
+    return RC_OK;
+}
+
+static int compare_zeros(struct cycle *c, unsigned disk, uint64_t offset, uint64_t len, struct err *e)
+{
+    static const struct block_sum zeros;
+    int rc = RC_OK;
+
+    for (uint64_t at = offset; at < offset + len && rc == RC_OK; at += DELTA_BLOCK) {
+        uint64_t left = offset + len - at;
+
+        if (!is_same(&c->sum[at / DELTA_BLOCK - c->sum_first], &zeros)) {
+            rc = put_missing(c, disk, at, NULL, left < DELTA_BLOCK ? left : DELTA_BLOCK, e);
+        }
+    }
+    return rc;
+}
+
+/* 1: the line is needed first, for a part that is full or for checksums. */
+static int compare(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
+{
+    struct cycle *c = ctx;
+    uint64_t block = offset / DELTA_BLOCK;
+    struct block_sum here;
+
+    if (spool_is_full(&c->spool) || (c->compare && !has_sums(c, disk, block))) {
+        return 1;
+    }
+    cycle_moves(c);
+    c->news->bytes += len;
+    if (!c->compare) { /* a new replica has zeros everywhere */
+        return data != NULL ? put_missing(c, disk, offset, data, len, e) : RC_OK;
+    }
+    if (data == NULL) {
+        return compare_zeros(c, disk, offset, len, e);
+    }
+    here = block_sum(data, len);
+    return is_same(&here, &c->sum[block - c->sum_first]) ? RC_OK : put_missing(c, disk, offset, data, len, e);
+}
+
+/* Reads on until the line is needed (1), or to the end (0). */
+static int read_part(struct cycle *c, struct err *e)
+{
+    struct capture *k = &c->vm->capture;
+    int rc = capture_begin(k, e), ended;
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    k->point = 0; /* the mark is made */
+    rc = capture_read(k, compare, c, e);
+    ended = capture_end(k, rc >= RC_OK ? e : NULL);
+    return rc >= RC_OK && ended != RC_OK ? ended : rc;
+}
+
+/* The next read starts at the first disk and makes this mark (0: none). */
+static void rewind_disks(struct cycle *c, uint64_t mark)
+{
+    struct capture *k = &c->vm->capture;
+
+    k->since = c->since;
+    k->point = mark;
+    k->moment = false;
+    k->freeze = NULL;
+    k->disk = 0;
+    k->offset = 0;
+    c->sums = 0;
+}
+
+/* Reads all disks and writes nothing: how many bytes of data cycle_copy() would send. c->since must be 0. */
+static int cycle_count(struct cycle *c, uint64_t *bytes, struct err *e)
+{
+    int rc;
+
+    *bytes = 0;
+    c->counted = bytes;
+    c->compare = c->there.coming > 0 || c->there.newest > 0;
+    rewind_disks(c, 0);
+    do {
+        rc = fetch_sums(c, e);
+        rc = rc == RC_OK ? read_part(c, e) : rc;
+    } while (rc == 1);
+    c->counted = NULL;
+    return rc;
+}
+
+static int copy_round(struct cycle *c, struct err *e)
+{
+    uint64_t mark = cycle_number(c);
+    int rc, sent = RC_OK;
+
+    rewind_disks(c, mark);
+    rc = cycle_head(c, cycle_number(c),
+                    e); /* not the mark's: the point is whole after the moment at the end */
+    if (rc != RC_OK) {
+        return rc;
+    }
+    spool_begin(&c->spool, &c->head);
+    do {
+        rc = fetch_sums(c, e);
+        rc = rc == RC_OK ? read_part(c, e) : rc;
+        if (c->spool.out != NULL && (rc == 0 || spool_is_full(&c->spool))) {
+            sent = spool_finish(&c->spool, false, e);
+            sent = sent == RC_OK ? cycle_send(c, true, e) : sent;
+            c->figures.copied_bytes = (int64_t)c->news->bytes;
+            c->figures.copy_bytes = (int64_t)c->news->of;
+            figures_write(&c->figures, c->spool.folder, c->spool.backup);
+        }
+    } while (rc == 1 && sent == RC_OK);
+    c->since = mark;
+    return rc < RC_OK ? rc : sent;
+}
+
+/* Reads everything, or all that was written since c->since, as the disks run. After it, little
+ * is left that c->since counts. */
+static int cycle_copy(struct cycle *c, struct err *e)
+{
+    struct mark_disks *d = &c->vm->disks;
+    uint64_t left = UINT64_MAX, before;
+    int rc = RC_OK;
+
+    if (!c->news->may_copy) {
+        return err_set(
+            e, RC_BUSY,
+            "the full copy of this VM's disks is waiting for the full copies of other VMs to finish");
+    }
+    c->base = c->there.coming > 0 ? c->there.coming : c->there.newest;
+    c->compare = c->base > 0;
+    c->news->copying = true;
+    for (int i = 0; i < ROUNDS && rc == RC_OK && left > c->large / 4; i++) {
+        c->news->bytes = 0;
+        c->news->of = c->since == 0 ? marks_size(d) : marks_dirty(d, c->since);
+        before = left;
+        rc = copy_round(c, e);
+        rc = rc == RC_OK ? marks_look(&c->vm->qmp, d, e) : rc;
+        c->compare = false; /* what was written since is new there */
+        left = marks_dirty(d, c->since);
+        if (left > before / 2) {
+            break; /* the guest writes as fast as the line takes it */
+        }
+    }
+    return rc;
+}
+
+/* ---- free space for a backup on the VM's own volume ---- */
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Data waits in the spool, one part at a time, and then in the backup until it is applied to the images. */
+static uint64_t temporary(const struct cycle *c, uint64_t data)
+{
+    return least(data, c->spool.part) + least(data, STORE_DUE_BYTES + c->spool.part);
+}
+
+static bool has_space(const struct cycle *c, uint64_t data, uint64_t free_bytes)
+{
+    return data + temporary(c, data) + VOLUME_RESERVE <= free_bytes;
+}
+
+/* RC_REFUSED if a backup to the VM's own volume would use the space reserved for VMs. */
+static int backup_check_space(struct cycle *c, struct err *e)
+{
+    const struct mark_disks *d = &c->vm->disks;
+    uint64_t data = c->since == 0 ? marks_size(d) : marks_dirty(d, c->since), free_bytes;
+    char path[sizeof c->to->site->folder];
+    struct stat target, spool;
+    const char *dir;
+    int rc = RC_OK;
+
+    (void)snprintf(path, sizeof path, "%s", c->to->site->folder);
+    dir = dirname(path);
+    if (stat(dir, &target) < 0 || stat(c->spool.folder, &spool) < 0 || target.st_dev != spool.st_dev) {
+        return RC_OK; /* the spool and the store each keep the reserve of their own file system */
+    }
+    free_bytes = spool_free_bytes(&c->spool);
+    if (c->since == 0 && !has_space(c, data, free_bytes)) {
+        rc = cycle_count(c, &data, e); /* zeros and blocks that the backup already has need no space */
+    }
+    if (rc != RC_OK || has_space(c, data, free_bytes)) {
+        return rc;
+    }
+    (void)err_set(e, RC_REFUSED,
+                  "not enough free space in '%.200s' (on the VM's own volume): the backup needs %s plus %s "
+                  "of temporary files, but only %s are free, including %s reserved for running VMs",
+                  dir, size_text(data).text, size_text(temporary(c, data)).text, size_text(free_bytes).text,
+                  size_text(VOLUME_RESERVE).text);
+    err_hint(e, "free some space, or use other storage: clusterctl vm backup %s --to DIRECTORY",
+             c->to->vm->name);
+    return RC_REFUSED;
+}
+
+/* ---- the whole ---- */
+
+/* An earlier cycle may have left a delta that did not get through: the other site may have half of it. What
+ * it does not take is of no use any more. */
+static int send_leftovers(struct cycle *c, struct err *e)
+{
+    int rc = cycle_send(c, false, e);
+
+    if (wire_is_down(rc) || rc == RC_BUSY || rc == RC_DENIED) {
+        return rc;
+    }
+    spool_drop(&c->spool);
+    return RC_OK;
+}
+
+/* What a device has where it was enlarged is no zeros, and in no bitmap. */
+static bool has_resized(const struct cycle *c)
+{
+    return c->figures.disk_bytes != 0 && c->figures.disk_bytes != (int64_t)marks_size(&c->vm->disks);
+}
+
+/*
+ * Whatever happened before: the marks of the point that the other site has are what counts, and all later
+ * ones are put together with them. Without them everything has to be compared.
+ */
+static int find_changes(struct cycle *c, bool *copy, struct err *e)
+{
+    struct capture *k = &c->vm->capture;
+    int rc = capture_clear(k, e);
+
+    rc = rc == RC_OK ? marks_look(k->qmp, k->disks, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    c->number = c->there.newest > c->there.coming ? c->there.newest : c->there.coming;
+    c->number = marks_newest(k->disks) > c->number ? marks_newest(k->disks) : c->number;
+    c->base = c->since = c->there.newest;
+    rc = has_resized(c) ? RC_NOT_FOUND : marks_settle(k->qmp, k->disks, c->since, e);
+    *copy = c->since == 0 || rc == RC_NOT_FOUND;
+    if (rc == RC_NOT_FOUND) {
+        c->since = 0;
+        rc = marks_settle(k->qmp, k->disks, 0, e);
+    }
+    *copy = *copy || marks_dirty(k->disks, c->since) > c->large;
+    return rc;
+}
+
+int cycle_turn(struct cycle *c, struct err *e)
+{
+    bool copy = false, still;
+    int rc = send_leftovers(c, e);
+
+    rc = rc == RC_OK ? find_changes(c, &copy, e) : rc;
+    rc = rc == RC_OK && is_backup(c) ? backup_check_space(c, e) : rc;
+    if (rc == RC_OK && copy) {
+        rc = cycle_copy(c, e);
+    }
+    still = !copy && !will_stay(c) && marks_dirty(&c->vm->disks, c->since) == 0;
+    rc = rc == RC_OK ? make_point(c, still, e) : rc;
+    if (rc != RC_OK) {
+        spool_close(&c->spool);
+        spool_drop(&c->spool);
+        return rc;
+    }
+    return cycle_send(c, false, e);
+}
+
+/* For the operator: what waits while the line is down. */
+static void count_pending(struct cycle *c)
+{
+    struct source *vm = c->vm;
+
+    c->figures.pending_bytes = (int64_t)spool_waits(&c->spool);
+    if (vm->xml != NULL && marks_look(&vm->qmp, &vm->disks, NULL) == RC_OK) {
+        c->figures.pending_bytes += (int64_t)marks_dirty(&vm->disks, 0);
+    }
+}
+
+/* For the day on which this site says nothing any more. */
+static void count_for_site(struct cycle *c)
+{
+    struct source *vm = c->vm;
+
+    if (marks_look(&vm->qmp, &vm->disks, NULL) == RC_OK && marks_newest(&vm->disks) != 0) {
+        c->to->pending = (int64_t)marks_dirty(&vm->disks, 0);
+    }
+}
+
+/* Of a VM that is off nothing more comes. */
+static void say_all_is_there(struct cycle *c)
+{
+    c->to->pending = 0;
+    (void)send_state(c->to, &c->there, NULL);
+}
+
+/* H1: the save that waits for this cycle, before which the VM writes no more; 0: it runs. */
+static int64_t stands_still(struct cycle *c)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    char path[4200];
+    int64_t tag = 0;
+
+    (void)snprintf(path, sizeof path, "%s/" LAST_CYCLE_STILL, c->spool.folder);
+    if (c->to->vm->leaving && files_read(path, TAG_MAX, &b, NULL) == RC_OK &&
+        virt_state(c->vm->dom) == VIRT_PAUSED) {
+        tag = strtoll((const char *)b.data, NULL, 10);
+        c->vm->agent = false; /* nor does it answer */
+    }
+    return tag;
+}
+
+static int run(struct cycle *c, struct err *e)
+{
+    const struct work_vm *vm = c->to->vm;
+    const char *definition = c->to->definition; /* NULL: it runs */
+    int rc = definition != NULL ? source_open_offline(c->vm, definition, vm->disks, c->spool.folder, e)
+                                : source_open(c->vm, vm->uuid, vm->disks, c->spool.folder, vm->leaving, e);
+    int64_t still;
+    int told;
+
+    if (rc == RC_OK) { /* a backup of the other disks is better than none */
+        rc = source_check_passthrough(c->vm, vm->disks, c->to->backup ? &c->news->omitted : e);
+        rc = c->to->backup ? RC_OK : rc;
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    for (unsigned i = 0; i < c->vm->disks.disks; i++) {
+        c->vm->disks.disk[i].backup = c->to->backup;
+    }
+    c->vm->capture.precopy = c->to->precopy;
+    c->vm->agent = c->vm->agent && !c->to->precopy; /* QEMU may pause the guest while it is frozen */
+    if (!c->to->backup) {
+        count_for_site(c);
+    }
+    told = send_state(c->to, &c->there, e);
+    c->news->proven_ms = c->there.proven_ms;
+    (void)snprintf(c->news->unproven, sizeof c->news->unproven, "%s", c->there.unproven);
+    if (told == RC_OK && c->there.taken_over) {
+        (void)err_set(e, RC_REFUSED,
+                      "replication has stopped because the VM was failed over to the other site");
+        err_hint(e, "decide which site's copy of the VM to keep, and remove the other copy");
+        return RC_REFUSED;
+    }
+    still = stands_still(c);
+    if (still != 0 && still == c->figures.still) {
+        return err_set(e, RC_BUSY,
+                       "nothing to replicate: the VM is still paused so that its memory can be saved, and "
+                       "the other site already has all of its disk writes");
+    }
+    rc = told == RC_OK ? cycle_turn(c, e) : told;
+    c->figures.still = rc == RC_OK && still != 0 ? still : c->figures.still;
+    if (rc == RC_OK && definition != NULL) {
+        say_all_is_there(c);
+    }
+    return rc;
+}
+
+int cycle_run(struct sender *to, struct cycle_news *news, struct err *e)
+{
+    struct cycle *c = calloc(1, sizeof *c);
+    struct source vm = {.conn = NULL};
+    struct err own = ERR_INIT;
+    int64_t begin = realtime_ms();
+    int rc;
+
+    e = e != NULL ? e : &own;
+    if (c == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    c->to = to;
+    c->news = news;
+    c->vm = &vm;
+    c->large = CYCLE_LARGE;
+    rc = spool_open(&c->spool, to->vm->folder, to->vm->uuid, e);
+    if (rc == RC_OK) {
+        c->spool.backup = to->backup;
+        figures_read(&c->figures, c->spool.folder, to->backup);
+        news->point_ms = c->figures.point_ms;
+        rc = run(c, e);
+        if (rc == RC_OK) {
+            figures_done(&c->figures, begin, realtime_ms(), c->bytes);
+        } else {
+            figures_failed(&c->figures, realtime_ms(), to->vm->every_ms);
+            count_pending(c);
+        }
+        figures_write(&c->figures, c->spool.folder, to->backup);
+    }
+    firmware_disks_fini(&c->firmware);
+    source_close(&vm);
+    free(c);
+    return rc;
+}

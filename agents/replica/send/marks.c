@@ -1,0 +1,301 @@
+#include "replica/send/marks.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/json_access.h"
+#include "common/rc.h"
+
+#define PREFIX "clusterd-"
+#define BACKUP "backup-"
+
+void mark_name(char out[80], uint64_t number, const struct mark_disk *disk)
+{
+    (void)snprintf(out, 80, PREFIX "%s%" PRIu64 "-%s", disk->backup ? BACKUP : "", number, disk->name);
+}
+
+/* ---- what there is ---- */
+
+/* "/machine/peripheral/virtio-disk0/virtio-backend", or the device's name alone. */
+static bool is_device(const char *qdev, const char *device)
+{
+    size_t n = strlen(device);
+
+    for (const char *at = strstr(qdev, device); n > 0 && at != NULL; at = strstr(at + 1, device)) {
+        if ((at == qdev || at[-1] == '/') && (at[n] == '\0' || at[n] == '/')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int find_disk(struct json_object *blocks, struct mark_disk *d, struct err *e)
+{
+    for (size_t i = 0; i < json_object_array_length(blocks); i++) {
+        struct json_object *b = json_object_array_get_idx(blocks, i);
+        struct json_object *in = qmp_member(b, "inserted");
+
+        if (in != NULL && is_device(qmp_text(b, "qdev"), d->device)) {
+            (void)snprintf(d->node, sizeof d->node, "%s", qmp_text(in, "node-name"));
+            d->size = (uint64_t)json_object_get_int64(qmp_member(in, "image.virtual-size"));
+            /* A qcow2 image of version 2 has no place for them. */
+            d->keeps = !d->no_file && strcmp(qmp_text(in, "drv"), "qcow2") == 0 &&
+                       strcmp(qmp_text(in, "image.format-specific.data.compat"), "0.10") != 0;
+            return RC_OK;
+        }
+    }
+    return err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", d->name);
+}
+
+/* The bitmap is one of ours: its disk, or NULL. */
+static struct mark_disk *whose(struct mark_disks *d, const char *bitmap, uint64_t *number)
+{
+    char name[32];
+    bool backup = strncmp(bitmap, PREFIX BACKUP, sizeof PREFIX BACKUP - 1) == 0;
+
+    if (sscanf(bitmap, backup ? PREFIX BACKUP "%" SCNu64 "-%31s" : PREFIX "%" SCNu64 "-%31s", number, name) !=
+        2) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < d->disks; i++) {
+        if (d->disk[i].backup == backup && strcmp(d->disk[i].name, name) == 0) {
+            return &d->disk[i];
+        }
+    }
+    return NULL;
+}
+
+static int add_marks(struct mark_disks *d, struct json_object *node, struct err *e)
+{
+    struct json_object *list = qmp_member(node, "dirty-bitmaps");
+
+    for (size_t i = 0; list != NULL && i < json_object_array_length(list); i++) {
+        struct json_object *b = json_object_array_get_idx(list, i);
+        uint64_t number;
+        struct mark_disk *disk = whose(d, qmp_text(b, "name"), &number);
+        struct mark *m;
+
+        if (disk == NULL || (disk->read_only && json_object_get_boolean(qmp_member(b, "persistent")))) {
+            continue;
+        }
+        if (disk->marks == MARKS_MAX) {
+            return err_set(
+                e, RC_FAILED,
+                "disk %s has too many dirty bitmaps for clusterd's change tracking (the limit is %u)",
+                disk->name, MARKS_MAX);
+        }
+        m = &disk->mark[disk->marks++];
+        m->number = number;
+        m->dirty = (uint64_t)json_object_get_int64(qmp_member(b, "count"));
+        m->sound = !json_object_get_boolean(qmp_member(b, "inconsistent"));
+        m->counts = json_object_get_boolean(qmp_member(b, "recording"));
+        (void)snprintf(m->node, sizeof m->node, "%s", qmp_text(node, "node-name"));
+    }
+    return RC_OK;
+}
+
+int marks_look(const struct qmp *q, struct mark_disks *d, struct err *e)
+{
+    struct json_object *list;
+    int rc = qmp_call(q, "query-block", NULL, &list, e);
+
+    for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
+        d->disk[i].marks = 0;
+        rc = find_disk(list, &d->disk[i], e);
+    }
+    (void)json_object_put(list);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = qmp_call(q, "query-named-block-nodes", qmp_object("flat:b", true), &list, e);
+    for (size_t i = 0; rc == RC_OK && i < json_object_array_length(list); i++) {
+        rc = add_marks(d, json_object_array_get_idx(list, i), e);
+    }
+    (void)json_object_put(list);
+    return rc;
+}
+
+uint64_t marks_newest(const struct mark_disks *d)
+{
+    uint64_t newest = 0;
+
+    for (unsigned i = 0; i < d->disks; i++) {
+        for (unsigned k = 0; k < d->disk[i].marks; k++) {
+            newest = d->disk[i].mark[k].number > newest ? d->disk[i].mark[k].number : newest;
+        }
+    }
+    return newest;
+}
+
+uint64_t marks_size(const struct mark_disks *d)
+{
+    uint64_t sum = 0;
+
+    for (unsigned i = 0; i < d->disks; i++) {
+        sum += d->disk[i].size;
+    }
+    return sum;
+}
+
+uint64_t marks_dirty(const struct mark_disks *d, uint64_t since)
+{
+    uint64_t sum = 0;
+
+    for (unsigned i = 0; i < d->disks; i++) {
+        for (unsigned k = 0; k < d->disk[i].marks; k++) {
+            sum += d->disk[i].mark[k].number >= since ? d->disk[i].mark[k].dirty : 0;
+        }
+    }
+    return sum;
+}
+
+/* ---- changing them ---- */
+
+static struct json_object *bitmap(const char *node, uint64_t number, const struct mark_disk *disk)
+{
+    char name[80];
+
+    mark_name(name, number, disk);
+    return qmp_object("node:s name:s", node, name);
+}
+
+static void step(struct json_object *steps, const char *type, struct json_object *data)
+{
+    append_json(steps, qmp_action(type, data));
+}
+
+/* The disk's mark of that number; NULL: there is none, or something was written since that none has counted.
+ */
+static const struct mark *whole_mark(const struct mark_disk *d, uint64_t number)
+{
+    const struct mark *found = NULL;
+    bool counted = false;
+
+    for (unsigned i = 0; i < d->marks; i++) {
+        const struct mark *m = &d->mark[i];
+        bool own = strcmp(m->node, d->node) == 0;
+
+        if (m->number >= number && !m->sound) {
+            return NULL;
+        }
+        found = own && m->number == number ? m : found;
+        counted = counted || (own && m->number >= number && m->counts);
+    }
+    return counted ? found : NULL;
+}
+
+/* All that later marks have goes into `keep`; also what it has itself in the images below, for a snapshot
+ * begins an image above, and an empty bitmap in it. */
+static bool merge(const struct mark_disk *d, const struct mark *keep, struct json_object *steps)
+{
+    struct json_object *from = json_object_new_array();
+    char name[80];
+
+    for (unsigned i = 0; i < d->marks; i++) {
+        const struct mark *m = &d->mark[i];
+
+        if (m != keep && m->number >= keep->number) {
+            append_json(from, bitmap(m->node, m->number, d));
+        }
+    }
+    if (json_object_array_length(from) == 0) {
+        (void)json_object_put(from);
+        return false;
+    }
+    mark_name(name, keep->number, d);
+    step(steps, "block-dirty-bitmap-merge", qmp_object("node:s target:s bitmaps:o", d->node, name, from));
+    return true;
+}
+
+/* Those of images below go with these images: nothing may write there. */
+static void drop_others(const struct mark_disk *d, const struct mark *keep, struct json_object *steps)
+{
+    for (unsigned i = 0; i < d->marks; i++) {
+        const struct mark *m = &d->mark[i];
+
+        if (m != keep && strcmp(m->node, d->node) == 0) {
+            step(steps, "block-dirty-bitmap-remove", bitmap(m->node, m->number, d));
+        }
+    }
+}
+
+/* Only `keep` is left, and counts. */
+static void forget_others(struct mark_disk *d, uint64_t keep)
+{
+    const struct mark *m = keep > 0 ? whole_mark(d, keep) : NULL;
+
+    if (m != NULL) {
+        d->mark[0] = *m;
+        d->mark[0].counts = true;
+    }
+    d->marks = m != NULL;
+}
+
+int marks_settle(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e)
+{
+    struct json_object *steps = json_object_new_array();
+    bool merged = false;
+    int rc = RC_OK;
+
+    for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
+        const struct mark_disk *disk = &d->disk[i];
+        const struct mark *m = keep > 0 ? whole_mark(disk, keep) : NULL;
+
+        if (keep > 0 && m == NULL) {
+            rc = err_set(e, RC_NOT_FOUND,
+                         "disk %s: the changes since recovery point %" PRIu64
+                         " are unknown, because the dirty bitmap is missing or incomplete",
+                         disk->name, keep);
+        } else if (m != NULL) {
+            merged = merge(disk, m, steps) || merged;
+            if (!m->counts) {
+                step(steps, "block-dirty-bitmap-enable", bitmap(disk->node, keep, disk));
+            }
+        }
+        drop_others(disk, m, steps);
+    }
+    if (rc != RC_OK || json_object_array_length(steps) == 0) {
+        (void)json_object_put(steps);
+        return rc;
+    }
+    rc = qmp_call(q, "transaction", qmp_object("actions:o", steps), NULL, e);
+    for (unsigned i = 0; i < d->disks && rc == RC_OK && !merged; i++) {
+        forget_others(&d->disk[i], keep);
+    }
+    return rc == RC_OK && merged ? marks_look(q, d, e) : rc;
+}
+
+bool marks_are_settled(const struct mark_disks *d, uint64_t keep)
+{
+    for (unsigned i = 0; i < d->disks; i++) {
+        const struct mark_disk *disk = &d->disk[i];
+        const struct mark *m = whole_mark(disk, keep);
+
+        /* Bitmaps of images below stay there; what they have was merged. */
+        for (unsigned k = 0; k < disk->marks; k++) {
+            if (disk->mark[k].number > keep && strcmp(disk->mark[k].node, disk->node) == 0) {
+                return false;
+            }
+        }
+        if (m == NULL || !m->counts) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void marks_steps(const struct mark_disks *d, uint64_t since, uint64_t number, struct json_object *steps)
+{
+    for (unsigned i = 0; i < d->disks; i++) {
+        const struct mark_disk *disk = &d->disk[i];
+        struct json_object *new = bitmap(disk->node, number, disk);
+
+        put_json(new, "granularity", json_object_new_int(DELTA_BLOCK));
+        put_bool(new, "persistent", disk->keeps);
+        step(steps, "block-dirty-bitmap-add", new);
+        if (since > 0) {
+            step(steps, "block-dirty-bitmap-disable", bitmap(disk->node, since, disk));
+        }
+    }
+}

@@ -1,0 +1,210 @@
+#include "replica/send/schedule.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/rc.h"
+
+#define BUSY_MS     5000   /* another job has the VM */
+#define RETRY_MS    5000   /* after the first failure; it doubles … */
+#define RETRY_MAX   300000 /* … up to this */
+#define ASK_MS      10000  /* H2: until a site that did not answer is asked again */
+#define LATE_CYCLES 3      /* a replica is behind when its newest point is older than so many cycles … */
+#define LATE_MS     60000  /* … and this */
+
+const struct work_vm *schedule_vm(const struct work *w, const char *uuid)
+{
+    for (unsigned i = 0; i < w->vms; i++) {
+        if (strcmp(w->vm[i].uuid, uuid) == 0) {
+            return &w->vm[i];
+        }
+    }
+    return NULL;
+}
+
+struct turn *schedule_find(const struct schedule *s, const char *uuid)
+{
+    for (unsigned i = 0; i < s->turns; i++) {
+        if (strcmp(s->turn[i].uuid, uuid) == 0) {
+            return &s->turn[i];
+        }
+    }
+    return NULL;
+}
+
+int schedule_update(struct schedule *s, const struct work *w, int64_t now)
+{
+    struct turn *next = calloc(w->vms + s->turns + 1, sizeof *next);
+    unsigned n = 0;
+
+    if (next == NULL) {
+        return RC_NO_MEMORY;
+    }
+    for (unsigned i = 0; i < w->vms; i++) {
+        const struct turn *known = schedule_find(s, w->vm[i].uuid);
+
+        if (known != NULL) {
+            next[n] = *known;
+            if ((w->vm[i].off && !known->off) || w->vm[i].asked != known->asked) {
+                next[n].due = now; /* somebody may wait for it */
+            }
+            next[n].asked = w->vm[i].asked;
+            next[n].off = w->vm[i].off;
+            next[n].told = known->told && w->vm[i].leaving;
+            next[n].since = w->vm[i].paused ? now : known->since;
+            next[n++].whole = known->whole && w->vm[i].off && w->vm[i].changed == known->changed;
+        } else {
+            next[n] = (struct turn){.due = now, .since = now, .sync = w->vm[i].sync, .asked = w->vm[i].asked};
+            (void)snprintf(next[n++].uuid, sizeof next->uuid, "%s", w->vm[i].uuid);
+        }
+    }
+    for (unsigned i = 0; i < s->turns; i++) {
+        if (s->turn[i].runs && schedule_vm(w, s->turn[i].uuid) == NULL) {
+            next[n++] = s->turn[i]; /* until its cycle has ended */
+        }
+    }
+    free(s->turn);
+    *s = (struct schedule){next, n};
+    return RC_OK;
+}
+
+void schedule_fini(struct schedule *s)
+{
+    free(s->turn);
+    *s = (struct schedule){NULL, 0};
+}
+
+bool schedule_may_copy(const struct schedule *s)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < s->turns; i++) {
+        n += s->turn[i].runs && s->turn[i].copies;
+    }
+    return n < SCHEDULE_AT_ONCE;
+}
+
+/* H1: one that another site wants sends the rest, once it is off, if that site still waits for it. */
+static bool may_send(const struct turn *t, const struct work_vm *vm)
+{
+    if (vm->leaving) {
+        return !vm->paused && t->told;
+    }
+    return !vm->paused && (vm->running || (vm->off && !t->whole)) &&
+           (vm->asked == 0 || (vm->wish != 0 && vm->off && t->wanted));
+}
+
+static bool is_due(const struct turn *t, const struct work *w, int64_t now)
+{
+    const struct work_vm *vm = schedule_vm(w, t->uuid);
+
+    return !t->runs && vm != NULL && may_send(t, vm) && (t->due <= now || vm->sync != t->sync);
+}
+
+bool schedule_asks(const struct turn *t, const struct work_vm *vm, int64_t now)
+{
+    return !t->runs && t->due <= now && (t->whole || (vm->asked != 0 && !may_send(t, vm)));
+}
+
+struct turn *schedule_next(const struct schedule *s, const struct work *w, int64_t now)
+{
+    struct turn *next = NULL;
+    unsigned running = 0;
+
+    for (unsigned i = 0; i < s->turns; i++) {
+        struct turn *t = &s->turn[i];
+
+        running += t->runs && !t->copies;
+        if (is_due(t, w, now) && (next == NULL || t->due < next->due)) {
+            next = t;
+        }
+    }
+    if (next != NULL) {
+        next->rests = schedule_vm(w, next->uuid)->off;
+    }
+    return running < SCHEDULE_AT_ONCE ? next : NULL;
+}
+
+static int64_t retry_ms(const struct turn *t, const struct work_vm *vm)
+{
+    int64_t ms = RETRY_MS;
+
+    for (unsigned i = 1; i < t->failures && ms < RETRY_MAX; i++) {
+        ms *= 2;
+    }
+    ms = ms < RETRY_MAX ? ms : RETRY_MAX;
+    return ms < vm->every_ms ? ms : vm->every_ms;
+}
+
+void schedule_ended(struct turn *t, const struct work_vm *vm, int rc, const struct err *e, int64_t age_ms,
+                    int64_t begin, int64_t now)
+{
+    t->runs = t->copies = t->wanted = false;
+    t->safe = age_ms >= 0 ? now - age_ms : t->safe;
+    if (vm == NULL) {
+        return;
+    }
+    if (t->rests && !vm->off) { /* it was ended, for the VM is to start */
+        t->due = now;
+        return;
+    }
+    t->whole = rc == RC_OK && t->rests && vm->changed == t->changed;
+    if (rc == RC_OK) {
+        t->failures = 0;
+        t->err = (struct err)ERR_INIT;
+        t->due = vm->wish != 0 ? now : begin + vm->every_ms;
+    } else {
+        t->err = *e;
+        t->failures += rc != RC_BUSY;
+        t->due = now + (rc == RC_BUSY ? BUSY_MS : retry_ms(t, vm));
+    }
+}
+
+void schedule_asked(struct turn *t, const struct work_vm *vm, int rc, const struct err *e, int64_t now)
+{
+    t->runs = false;
+    t->told = vm != NULL && vm->leaving;
+    t->failures = rc == RC_OK ? 0 : t->failures + 1;
+    t->err = rc == RC_OK ? (struct err)ERR_INIT : *e;
+    t->due = now + (rc != RC_OK ? ASK_MS : vm == NULL || vm->asked != 0 ? 0 : vm->every_ms);
+}
+
+/* A bad line and a VM that is busy pass by themselves; the others need somebody. */
+static bool is_passing(int rc)
+{
+    return rc == RC_UNREACHABLE || rc == RC_TIMED_OUT || rc == RC_BUSY || rc == RC_NOT_FOUND;
+}
+
+static void say(struct turn *t, const char *state, const char *text)
+{
+    (void)snprintf(t->state, sizeof t->state, "%s", state);
+    (void)snprintf(t->text, sizeof t->text, "%s", text);
+}
+
+bool schedule_judge(struct turn *t, const struct work_vm *vm, int64_t now)
+{
+    int64_t late = (int64_t)LATE_CYCLES * vm->every_ms, age = now - (t->safe != 0 ? t->safe : t->since);
+
+    late = late > LATE_MS ? late : LATE_MS;
+    if (vm->asked != 0 ? t->failures == 0 : vm->paused || (!vm->running && !vm->off)) {
+        return false; /* what was said last still holds */
+    }
+    if (vm->asked != 0 /* H2: it is down for that */ ||
+        (!t->whole && t->failures > 0 && !is_passing(t->err.rc))) {
+        say(t, "failed", t->err.msg);
+    } else if (t->whole) {
+        say(t, "ok", "the VM is stopped, and the replica has all its writes");
+    } else if (t->copies) {
+        say(t, "copying", "");
+    } else if (age > late) {
+        say(t, "behind",
+            t->err.msg[0] != '\0'
+                ? t->err.msg
+                : "sending the VM's disk changes takes too long for the configured replication interval");
+    } else if (t->safe != 0 && t->failures == 0) {
+        say(t, t->unproven[0] != '\0' ? "unproven" : "ok", t->unproven);
+    }
+    return t->state[0] != '\0' &&
+           (strcmp(t->state, t->told_state) != 0 || strcmp(t->text, t->told_text) != 0);
+}

@@ -1,0 +1,480 @@
+#include "replica/send/send.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/rc.h"
+
+#define CONNECT_MS  15000
+#define SUMS_MAX    (MESSAGE_DATA_MAX / 16) /* of one question */
+#define PIECE_MAX   (256 * 1024)
+#define PIECE_MIN   1024
+#define PIECES_A_S  4 /* with a limit: the other site never waits long for the next one */
+#define NS_A_SECOND 1000000000LL
+
+void send_begin(struct sender *s, const struct work *work, const struct work_vm *vm, const char *pki)
+{
+    *s =
+        (struct sender){.work = work, .site = work_site(work, vm->site), .vm = vm, .pki = pki, .pending = -1};
+}
+
+void send_end(struct sender *s)
+{
+    wire_close(s->wire);
+    s->wire = NULL;
+}
+
+static void is_alive(const struct sender *s)
+{
+    if (s->alive != NULL) {
+        s->alive();
+    }
+}
+
+/* ---- questions and answers ---- */
+
+/* The answer to what was sent: of type `wanted`, or RC_FAILED; or the error that it says. */
+static int hear(struct sender *s, const char *wanted, struct json_object **answer, void *data, size_t *len,
+                struct err *e)
+{
+    int rc = wire_receive(s->wire, answer, data, len, WIRE_SILENT_MS, e);
+
+    if (rc != RC_OK) {
+        send_end(s);
+        return rc;
+    }
+    is_alive(s);
+    rc = message_error(*answer, e);
+    if (rc == RC_OK && !message_is(*answer, wanted)) {
+        rc = err_set(e, RC_FAILED, "protocol error: the other site replied '%.40s' instead of '%s'",
+                     message_text(*answer, "type"), wanted);
+        err_hint(e, "compare the versions on both sites: clusterctl --version");
+    }
+    if (rc != RC_OK) {
+        json_object_put(*answer);
+        *answer = NULL;
+    }
+    return rc;
+}
+
+static int say_hello(struct sender *s, struct err *e)
+{
+    struct json_object *m = message_new("hello");
+    AUTO_JSON struct json_object *answer = NULL;
+    int rc;
+
+    message_put_number(m, "version", WIRE_VERSION);
+    message_put_number(m, "oldest", WIRE_OLDEST);
+    put_text(m, "cluster", s->work->cluster);
+    if (s->site->secret[0] != '\0') {
+        put_text(m, "secret", s->site->secret);
+    }
+    rc = wire_send(s->wire, m, NULL, e);
+    rc = rc == RC_OK ? hear(s, "welcome", &answer, NULL, NULL, e) : rc;
+    s->paired = s->paired || (rc == RC_OK && s->site->secret[0] != '\0');
+    return rc;
+}
+
+/* The n-th of the site's addresses; false: it has fewer. */
+static bool address_of(const struct work_site *site, unsigned n, char out[256])
+{
+    const char *p = site->addresses;
+
+    for (; n > 0 && p != NULL; n--) {
+        p = strchr(p, ',');
+        p = p != NULL ? p + 1 : NULL;
+    }
+    (void)snprintf(out, 256, "%.*s", p != NULL ? (int)strcspn(p, ",") : 0, p != NULL ? p : "");
+    return out[0] != '\0';
+}
+
+static int try_address(struct sender *s, const char *address, long ms, struct err *e)
+{
+    int rc = wire_connect(&s->wire, s->pki, address, s->site->peer, ms, e);
+
+    rc = rc == RC_OK ? say_hello(s, e) : rc;
+    if (rc != RC_OK) {
+        send_end(s);
+    }
+    return rc;
+}
+
+/*
+ * Any host of the site will do, but one may be down or lack the volume; so each VM begins with another one,
+ * and goes on to the next. Where none helps all causes are named.
+ */
+static int open_line(struct sender *s, struct err *e)
+{
+    struct err all = {RC_UNREACHABLE, "", ""};
+    unsigned n = 0, first = 0;
+    char address[256];
+
+    while (s->site != NULL && address_of(s->site, n, address)) {
+        n++;
+    }
+    if (s->site == NULL || s->site->peer[0] == '\0') {
+        return err_set(e, RC_NOT_FOUND, "site '%s' is not paired with this cluster", s->vm->site);
+    }
+    if (n == 0) {
+        return err_set(e, RC_NOT_FOUND, "no address is configured for site '%s'", s->vm->site);
+    }
+    for (size_t i = 0; s->vm->uuid[i] != '\0'; i++) {
+        first += (unsigned char)s->vm->uuid[i];
+    }
+    for (unsigned i = 0; i < n; i++) {
+        size_t used = strlen(all.msg);
+        struct err one = ERR_INIT;
+        int rc;
+
+        (void)address_of(s->site, (first + i) % n, address);
+        rc = try_address(s, address, CONNECT_MS / (long)n, &one);
+        if (rc == RC_OK) {
+            return RC_OK;
+        }
+        all.rc = wire_is_down(rc) ? all.rc : rc;
+        (void)snprintf(all.hint, sizeof all.hint, "%s", one.hint);
+        (void)snprintf(all.msg + used, sizeof all.msg - used, "%s%s: %s", i > 0 ? "; " : "", address,
+                       one.msg);
+    }
+    (void)err_set(e, all.rc, "site '%s': %s", s->site->name, all.msg);
+    err_hint(e, "%s", all.hint);
+    return all.rc;
+}
+
+int send_hello(struct sender *s, struct err *e)
+{
+    return s->wire != NULL ? RC_OK : open_line(s, e);
+}
+
+static struct json_object *about(const struct sender *s, const char *type)
+{
+    struct json_object *m = message_new(type);
+
+    put_text(m, "vm", s->vm->uuid);
+    put_text(m, "name", s->vm->name);
+    return m;
+}
+
+/* Asks m, which is taken over. A line that has died since the last question is no reason to give up. */
+static int ask(struct sender *s, struct json_object *m, const char *wanted, struct json_object **answer,
+               void *data, size_t *len, struct err *e)
+{
+    bool old = s->wire != NULL;
+    int rc;
+
+    *answer = NULL;
+    for (int tries = 0; tries < 2; tries++) {
+        rc = s->wire != NULL ? RC_OK : open_line(s, e);
+        rc = rc == RC_OK ? wire_send(s->wire, json_object_get(m), NULL, e) : rc;
+        rc = rc == RC_OK ? hear(s, wanted, answer, data, len, e) : rc;
+        if (rc != RC_UNREACHABLE || !old) {
+            break;
+        }
+        send_end(s);
+        old = false;
+    }
+    json_object_put(m);
+    return rc;
+}
+
+int send_state(struct sender *s, struct sent *out, struct err *e)
+{
+    struct json_object *question = about(s, "state");
+    AUTO_JSON struct json_object *m = NULL;
+    int rc;
+
+    if (s->pending >= 0) {
+        message_put_number(question, "pending", (uint64_t)s->pending);
+    }
+    put_text(question, "address", s->vm->address);
+    rc = ask(s, question, "state", &m, NULL, NULL, e);
+
+    *out = (struct sent){.there = message_flag(m, "there"),
+                         .taken_over = message_flag(m, "taken_over"),
+                         .newest = message_number(m, "newest"),
+                         .coming = message_number(m, "coming"),
+                         .parts = (uint32_t)message_number(m, "parts"),
+                         .proven_ms = (int64_t)message_number(m, "proven")};
+    (void)snprintf(out->unproven, sizeof out->unproven, "%s", message_text(m, "unproven"));
+    s->taken_over = out->taken_over;
+    return rc;
+}
+
+/* ---- a planned switch ---- */
+
+int send_wishes(struct sender *s, struct wish out[WISHES_MAX], unsigned *n, struct err *e)
+{
+    AUTO_JSON struct json_object *m = NULL;
+    int rc = ask(s, message_new("wishes"), "wishes", &m, NULL, NULL, e), used = 0, memory = 0;
+    const char *list = message_text(m, "list");
+
+    *n = 0;
+    while (rc == RC_OK && *n < WISHES_MAX &&
+           sscanf(list, " %39s %" SCNu64 " %d%n", out[*n].uuid, &out[*n].number, &memory, &used) == 3) {
+        out[*n].memory = wish_memory_of(memory);
+        list += used;
+        (*n)++;
+    }
+    return rc;
+}
+
+int send_gift(struct sender *s, const struct gift *g, enum given *said, struct err *e)
+{
+    struct json_object *m = about(s, "give");
+    AUTO_JSON struct json_object *answer = NULL;
+    int rc;
+
+    message_put_number(m, "wish", g->wish);
+    put_bool(m, "whole", g->whole);
+    put_bool(m, "refused", g->refused);
+    put_bool(m, "ran", g->ran);
+    put_bool(m, "memory", g->memory);
+    message_put_number(m, "still_ms", (uint64_t)g->still_ms);
+    put_text(m, "text", g->text);
+    rc = ask(s, m, "given", &answer, NULL, NULL, e);
+    *said = message_flag(answer, "taken_over")   ? GIVEN_TAKEN
+            : message_flag(answer, "called_off") ? GIVEN_CALLED_OFF
+                                                 : GIVEN_OPEN;
+    return rc;
+}
+
+/* ---- checksums ---- */
+
+static uint64_t read_u64(const uint8_t *p)
+{
+    uint64_t v = 0;
+
+    for (int i = 7; i >= 0; i--) {
+        v = v << 8 | p[i];
+    }
+    return v;
+}
+
+static int ask_sums(struct sender *s, const char *disk, uint64_t first, size_t n, uint8_t *data,
+                    struct block_sum *out, struct err *e)
+{
+    struct json_object *m = about(s, "sums");
+    AUTO_JSON struct json_object *answer = NULL;
+    size_t len = 0;
+    int rc;
+
+    put_text(m, "disk", disk);
+    message_put_number(m, "first", first);
+    message_put_number(m, "count", n);
+    rc = ask(s, m, "sums", &answer, data, &len, e);
+    if (rc == RC_OK && len != 16 * n) {
+        return err_set(e, RC_FAILED,
+                       "protocol error: the other site sent %zu disk block checksums instead of %zu",
+                       len / 16, n);
+    }
+    for (size_t i = 0; rc == RC_OK && i < n; i++) {
+        out[i] = (struct block_sum){read_u64(data + 16 * i), read_u64(data + 16 * i + 8)};
+    }
+    return rc;
+}
+
+int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
+              struct err *e)
+{
+    uint8_t *data = malloc(MESSAGE_DATA_MAX);
+    int rc = RC_OK;
+
+    if (data == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    while (rc == RC_OK && n > 0) {
+        size_t some = n < SUMS_MAX ? n : SUMS_MAX;
+
+        rc = ask_sums(s, disk, first, some, data, out, e);
+        first += some;
+        out += some;
+        n -= some;
+    }
+    free(data);
+    return rc;
+}
+
+/* ---- a delta ---- */
+
+/* One that is being sent. */
+struct stream {
+    int fd;
+    uint64_t at, size;
+    uint64_t limit; /* of this hour, since … */
+    struct timespec begin;
+    uint64_t from; /* … and there */
+};
+
+/* Another limit may have come with the hour: it is counted from here on. */
+static void take_limit(struct stream *t, const struct work_vm *vm, bool first)
+{
+    time_t now = time(NULL);
+    uint64_t limit = vm->limit;
+    struct tm tm;
+
+    if (vm->hours[0] != '\0' && localtime_r(&now, &tm) != NULL) {
+        limit = rate_at(vm->limit, vm->hours, (unsigned)(tm.tm_hour * 60 + tm.tm_min));
+    }
+    if (first || limit != t->limit) {
+        t->limit = limit;
+        t->from = t->at;
+        (void)clock_gettime(CLOCK_MONOTONIC, &t->begin);
+    }
+}
+
+/* Waits until the limit allows what has been sent. */
+static void pace(const struct stream *t)
+{
+    struct timespec until = t->begin;
+    uint64_t sent = t->at - t->from;
+
+    if (t->limit > 0) {
+        until.tv_sec += (time_t)(sent / t->limit);
+        until.tv_nsec += (long)((double)(sent % t->limit) / (double)t->limit * NS_A_SECOND);
+        until.tv_sec += until.tv_nsec / NS_A_SECOND;
+        until.tv_nsec %= NS_A_SECOND;
+        (void)clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL);
+    }
+}
+
+static size_t piece_size(const struct stream *t)
+{
+    uint64_t piece = t->limit > 0 ? t->limit / PIECES_A_S : PIECE_MAX;
+
+    piece = piece < PIECE_MIN ? PIECE_MIN : piece > PIECE_MAX ? PIECE_MAX : piece;
+    return (size_t)(piece < t->size - t->at ? piece : t->size - t->at);
+}
+
+static int put_piece(struct sender *s, struct stream *t, uint8_t *data, struct err *e)
+{
+    struct json_object *m;
+    ssize_t n = pread(t->fd, data, piece_size(t), (off_t)t->at);
+    int rc;
+
+    if (n <= 0) {
+        return err_set(e, RC_IO, "cannot read the file to send: %s",
+                       n < 0 ? strerror(errno) : "the file shrank during the transfer");
+    }
+    m = message_new("data");
+    message_put_number(m, "bytes", (uint64_t)n);
+    rc = wire_send(s->wire, m, data, e);
+    t->at += (uint64_t)n;
+    return rc;
+}
+
+/* Until all is sent, or the other site says something: then it does not want the rest. */
+static int stream(struct sender *s, struct stream *t, void (*progress)(void *ctx, uint64_t bytes), void *ctx,
+                  struct err *e)
+{
+    uint8_t *data = malloc(PIECE_MAX);
+    int rc = RC_OK;
+
+    if (data == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    take_limit(t, s->vm, true);
+    while (rc == RC_OK && t->at < t->size && !wire_heard(s->wire)) {
+        take_limit(t, s->vm, false);
+        rc = put_piece(s, t, data, e);
+        pace(t);
+        is_alive(s);
+        if (progress != NULL) {
+            progress(ctx, t->at);
+        }
+    }
+    free(data);
+    return rc;
+}
+
+/* m (taken over) offers the first `size` bytes of fd: what is missing there is sent. */
+static int send_file(struct sender *s, struct json_object *m, int fd, off_t size,
+                     void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
+{
+    struct json_object *answer = NULL;
+    struct stream t = {.fd = fd, .size = size > 0 ? (uint64_t)size : 0};
+    int rc;
+
+    message_put_number(m, "size", t.size);
+    rc = ask(s, m, "from", &answer, NULL, NULL, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    t.at = message_number(answer, "at");
+    json_object_put(answer);
+    if (t.at > t.size) {
+        return err_set(
+            e, RC_FAILED,
+            "protocol error: the other site acknowledged more bytes than the transferred file contains");
+    }
+    rc = stream(s, &t, progress, ctx, e);
+    rc = rc == RC_OK ? hear(s, "done", &answer, NULL, NULL, e) : rc;
+    if (rc == RC_OK) {
+        json_object_put(answer);
+    } else {
+        send_end(s); /* in the middle of a file nothing else can be said */
+    }
+    return rc;
+}
+
+int send_delta(struct sender *s, int fd, const struct delta_head *head,
+               void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
+{
+    struct json_object *m = about(s, "offer");
+
+    message_put_number(m, "point", head->point);
+    message_put_number(m, "base", head->base);
+    message_put_number(m, "part", head->part);
+    message_put_number(m, "points", s->vm->points);
+    put_text(m, "priority", s->vm->priority);
+    message_put_number(m, "every_ms", s->vm->every_ms);
+    message_put_number(m, "limit", s->vm->limit);
+    return send_file(s, m, fd, lseek(fd, 0, SEEK_END), progress, ctx, e);
+}
+
+int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct err *e)
+{
+    struct json_object *m = about(s, "memory");
+
+    message_put_number(m, "wish", wish);
+    put_text(m, "sum", sum);
+    return send_file(s, m, fd, lseek(fd, 0, SEEK_END), NULL, NULL, e);
+}
+
+int send_memory_part(struct sender *s, int fd, uint64_t wish, uint64_t bytes, struct err *e)
+{
+    struct json_object *m = about(s, "memory-part");
+
+    message_put_number(m, "wish", wish);
+    return send_file(s, m, fd, (off_t)bytes, NULL, NULL, e);
+}
+
+int send_come(struct sender *s, const char *networks, bool dry, bool live, void (*say)(const char *text),
+              struct err *e)
+{
+    struct json_object *m = about(s, live ? "come-live" : "come"), *answer = NULL;
+    int rc;
+
+    put_text(m, "networks", networks);
+    put_bool(m, "dry", dry);
+    rc = ask(s, m, "said", &answer, NULL, NULL, e);
+    if (rc == RC_USAGE && live) {
+        rc = err_set(e, RC_REFUSED, "the clusterd version at site '%s' does not support --live", s->vm->site);
+        err_hint(e, "upgrade that site, or omit --live");
+    }
+    while (rc == RC_OK && !message_flag(answer, "came")) {
+        if (message_text(answer, "text")[0] != '\0') {
+            say(message_text(answer, "text"));
+        }
+        json_object_put(answer);
+        answer = NULL;
+        rc = hear(s, "said", &answer, NULL, NULL, e);
+    }
+    json_object_put(answer);
+    return rc;
+}

@@ -1,0 +1,589 @@
+#include "replica/send/source.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libxml/tree.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "base/virt.h"
+#include "common/buf.h"
+#include "common/cleanup.h"
+#include "common/image_list.h"
+#include "common/rc.h"
+#include "common/units.h"
+#include "domain/domain.h"
+#include "domain/firmware.h"
+#include "domain/xml_edit.h"
+#include "domain/xml_read.h"
+#include "replica/send/capture.h"
+
+#define SOCKETS  "/run/clusterd/replica"
+#define X(text)  ((const xmlChar *)(text))
+#define PID_FILE "/run/libvirt/qemu/%s.pid"
+
+/* ---- its disks ---- */
+
+static bool is_wanted(const char *only, const char *target)
+{
+    size_t n = strlen(target);
+
+    for (const char *at = strstr(only, target); at != NULL; at = strstr(at + 1, target)) {
+        if ((at == only || at[-1] == ' ') && (at[n] == '\0' || at[n] == ' ')) {
+            return true;
+        }
+    }
+    return *only == '\0';
+}
+
+static bool is_file(const struct domain_disk *disk)
+{
+    return strcmp(disk->type, "block") != 0 && strcmp(disk->type, "network") != 0;
+}
+
+/* A disk of the guest, and not a CD-ROM, a passed-through LUN, a shared disk or a backing file. */
+static bool is_guest_disk(const struct domain_disk *disk)
+{
+    return disk->below == 0 && strcmp(disk->device, "disk") == 0 && !(disk->shareable && disk->writable);
+}
+
+int source_check_passthrough(const struct source *s, const char *only, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    int rc = domain_load(s->xml, strlen(s->xml), "the VM's definition", &d, e);
+
+    for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
+        const struct domain_disk *disk = &d.disks[i];
+
+        if (disk->below > 0 || !disk->writable || !is_wanted(only, disk->target)) {
+            continue;
+        }
+        if (disk->shareable) {
+            rc = err_set(
+                e, RC_REFUSED,
+                "cannot copy shared disk %s, because QEMU cannot track the writes of other VMs; select "
+                "the other disks with --disks, and back up this one from inside a guest",
+                disk->target);
+        } else if (strcmp(disk->device, "lun") == 0) {
+            rc = err_set(e, RC_REFUSED,
+                         "cannot copy disk %s, because QEMU cannot track writes to a passed-through LUN; "
+                         "change device='lun' to device='disk': clusterctl vm edit %s",
+                         disk->target, d.name);
+        }
+    }
+    return rc;
+}
+
+static int add_disk(struct source *s, const struct domain_disk *disk, struct err *e)
+{
+    xmlNode *alias = xml_child(disk->node, "alias", true);
+    xmlChar *name = alias != NULL ? xmlGetNoNsProp(alias, X("name")) : NULL;
+    struct mark_disk *d = &s->disks.disk[s->disks.disks];
+
+    if (name == NULL) {
+        return err_set(e, RC_REFUSED, "cannot copy disk %s: it has no <alias> in the live domain XML",
+                       disk->target);
+    }
+    if (s->disks.disks == DELTA_DISKS_MAX) {
+        xmlFree(name);
+        return err_set(e, RC_REFUSED, "cannot copy disk %s: at most %u disks per VM are supported",
+                       disk->target, DELTA_DISKS_MAX);
+    }
+    s->disks.disks++;
+    d->no_file = !is_file(disk);
+    d->read_only = !disk->writable;
+    (void)snprintf(d->name, sizeof d->name, "%s", disk->target);
+    (void)snprintf(d->device, sizeof d->device, "%s", (const char *)name);
+    xmlFree(name);
+    return RC_OK;
+}
+
+static bool is_agent(const xmlNode *channel)
+{
+    const xmlNode *target = xml_child(channel, "target", true);
+    xmlChar *name = target != NULL ? xmlGetNoNsProp(target, X("name")) : NULL;
+    xmlChar *state = target != NULL ? xmlGetNoNsProp(target, X("state")) : NULL;
+    bool is = xmlStrcmp(name, X("org.qemu.guest_agent.0")) == 0 && xmlStrcmp(state, X("connected")) == 0;
+
+    xmlFree(name);
+    xmlFree(state);
+    return is;
+}
+
+static bool has_agent(const struct domain *d)
+{
+    const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", true);
+
+    for (const xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
+        if (n->type == XML_ELEMENT_NODE && xmlStrcmp(n->name, X("channel")) == 0 && is_agent(n)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* offline: the domain is make_domain()'s, which opens some of the VM's writable disks read-only. */
+static int read_disks(struct source *s, const char *only, bool offline, struct err *e)
+{
+    AUTO_FREE char *live = virDomainGetXMLDesc(s->dom, 0);
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    int rc = live != NULL ? domain_load(live, strlen(live), "the running domain's XML", &d, e)
+                          : err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
+
+    for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
+        const struct domain_disk *disk = &d.disks[i];
+
+        if (is_guest_disk(disk) && (disk->writable || offline) && is_wanted(only, disk->target)) {
+            rc = add_disk(s, disk, e);
+        }
+    }
+    if (rc == RC_OK && s->disks.disks == 0) {
+        rc = err_set(e, RC_REFUSED,
+                     "the VM has no writable disk to replicate (disks selected with --disks: %s)",
+                     *only != '\0' ? only : "all");
+    }
+    s->agent = rc == RC_OK && has_agent(&d);
+    return rc;
+}
+
+/* What the other site can start it from: the running VM's TPM is a connection to an emulator of this host. */
+static int read_definition(struct source *s, struct err *e)
+{
+    AUTO_FREE char *xml = virDomainGetXMLDesc(s->dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    int rc = xml != NULL ? domain_load(xml, strlen(xml), "the domain's XML", &d, e)
+                         : err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
+
+    if (rc == RC_OK && firmware_disconnect(&d)) {
+        rc = domain_renew(&d);
+    }
+    s->xml = rc == RC_OK ? strdup(d.xml) : NULL;
+    if (rc == RC_OK && (s->xml == NULL || strlen(s->xml) >= DELTA_XML_MAX)) {
+        return err_set(e, RC_REFUSED, "the VM's domain XML exceeds the limit of %s",
+                       size_text(DELTA_XML_MAX).text);
+    }
+    return rc;
+}
+
+/* ---- its QEMU ---- */
+
+/* The user that it runs as is asked for nowhere: a host may have its own for each VM. */
+static int find_user(struct source *s, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    char path[300], process[64];
+    struct stat st;
+    int rc;
+
+    (void)snprintf(path, sizeof path, PID_FILE, virDomainGetName(s->dom));
+    rc = files_read(path, 32, &b, e);
+    if (rc == RC_OK) {
+        (void)snprintf(process, sizeof process, "/proc/%ld", strtol((const char *)b.data, NULL, 10));
+        rc = stat(process, &st) == 0 ? RC_OK : err_set(e, RC_NOT_FOUND, "the VM's QEMU process has exited");
+    }
+    if (rc == RC_OK) {
+        s->capture.uid = st.st_uid;
+        s->capture.gid = st.st_gid;
+    }
+    return rc;
+}
+
+/* QEMU makes the socket, so the folder is its user's. */
+static int make_folder(struct source *s, const char *uuid, struct err *e)
+{
+    char folder[100];
+    int rc;
+
+    (void)snprintf(folder, sizeof folder, SOCKETS "/%.40s", uuid);
+    (void)snprintf(s->socket, sizeof s->socket, "%s/nbd", folder);
+    rc = files_mkdirs(SOCKETS, 0711, e);
+    rc = rc == RC_OK ? files_mkdirs(folder, 0700, e) : rc;
+    return rc == RC_OK && chown(folder, s->capture.uid, s->capture.gid) < 0
+               ? err_set(e, RC_IO, "cannot give the QEMU user ownership of '%s': %s", folder, strerror(errno))
+               : rc;
+}
+
+static int open_domain(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
+                       struct err *e)
+{
+    int rc;
+
+    (void)snprintf(s->uuid, sizeof s->uuid, "%s", uuid);
+    if (!leaving && lock_held(CAPTURE_LOCKS, uuid) == 1) {
+        return err_set(e, RC_BUSY, "another operation on the VM is in progress");
+    }
+    rc = virt_open("qemu:///system", false, &s->conn, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = virt_find(s->conn, uuid, &s->dom);
+    if (rc != 1) {
+        return rc == 0 ? err_set(e, RC_NOT_FOUND, "the VM is not running on this host")
+                       : err_set(e, RC_FAILED, "cannot get the VM's state from libvirt: %s", virt_why());
+    }
+    qmp_of_domain(&s->qmp, s->dom);
+    s->capture = (struct capture){.qmp = &s->qmp, .disks = &s->disks, .socket = s->socket, .folder = folder};
+    s->capture.uuid = s->uuid;
+    s->capture.leaving = leaving;
+    rc = read_disks(s, only, s->offline != NULL, e);
+    rc = rc == RC_OK ? read_definition(s, e) : rc;
+    rc = rc == RC_OK ? find_user(s, e) : rc;
+    return rc == RC_OK ? make_folder(s, uuid, e) : rc;
+}
+
+int source_open(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
+                struct err *e)
+{
+    memset(s, 0, sizeof *s);
+    return open_domain(s, uuid, only, folder, leaving, e);
+}
+
+/* ---- a VM that is off ---- */
+
+#define MEMORY    "64" /* MiB; no guest ever sees it */
+#define NAME_ENDS "-replica"
+
+/*
+ * D10: QEMU writes its bitmaps into the images, but no guest data. Their new modification times would look
+ * like a restored copy to the VM's next start. So each has a mark beside it until it has its old time again.
+ */
+struct offline {
+    char uuid[VIR_UUID_STRING_BUFLEN]; /* of the domain that has them open; empty: there is none */
+    size_t n;
+    struct offline_image {
+        char path[IMAGE_PATH_SIZE], mark[IMAGE_PATH_SIZE + sizeof IMAGE_OPEN_MARK];
+        struct timespec mtime;
+        bool marked; /* by us; else one that was killed has left the mark, and the time is not the VM's */
+    } image[];
+};
+
+static struct offline *mark_images(const struct domain *d)
+{
+    struct offline *r = calloc(1, sizeof *r + d->n_disks * sizeof r->image[0]);
+
+    for (size_t i = 0; r != NULL && i < d->n_disks; i++) {
+        struct offline_image *image = &r->image[r->n];
+        struct stat st;
+        AUTO_CLOSE int fd = -1;
+
+        if (d->disks[i].below != 0 || !d->disks[i].writable ||
+            strlen(d->disks[i].file) >= sizeof image->path) {
+            continue;
+        }
+        fd = open(d->disks[i].file, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* NFS gets the current times */
+        if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode)) {
+            (void)snprintf(image->path, sizeof image->path, "%s", d->disks[i].file);
+            (void)snprintf(image->mark, sizeof image->mark, "%s" IMAGE_OPEN_MARK, d->disks[i].file);
+            image->mtime = st.st_mtim;
+            image->marked = mknod(image->mark, S_IFREG | 0644, 0) == 0;
+            r->n++;
+        }
+    }
+    return r;
+}
+
+/* For source_close(): stops that QEMU, and gives the images their modification times back. */
+static void close_offline(struct source *s)
+{
+    struct offline *r = s->offline;
+    virDomainPtr dom =
+        r != NULL && r->uuid[0] != '\0' ? virDomainLookupByUUIDString(s->keeper, r->uuid) : NULL;
+    bool stopped = dom != NULL && virDomainDestroy(dom) == 0;
+
+    for (size_t i = 0; r != NULL && i < r->n; i++) {
+        const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, r->image[i].mtime};
+
+        if (r->image[i].marked &&
+            (r->uuid[0] == '\0' || (stopped && utimensat(AT_FDCWD, r->image[i].path, times, 0) == 0))) {
+            (void)unlink(r->image[i].mark);
+        }
+    }
+    if (dom != NULL) {
+        (void)virDomainFree(dom);
+    }
+    free(r);
+    s->offline = NULL;
+}
+
+/*
+ * S8: QEMU may write qcow2 metadata although no guest runs, and on this storage no image lock stops another
+ * host from starting the VM meanwhile. IDE and SATA disks cannot be read-only, so the disk becomes a virtio
+ * disk, with an alias that no other disk has.
+ */
+static void make_read_only(xmlNode *disk, const char *target)
+{
+    char alias[64];
+
+    (void)snprintf(alias, sizeof alias, "ua-%.40s", target);
+    (void)xmlSetProp(xml_child(disk, "target", true), X("bus"), X("virtio"));
+    (void)xmlUnsetProp(xml_child(disk, "target", true), X("rotation_rate"));
+    (void)xmlUnsetProp(xml_child(disk, "target", true), X("removable"));
+    (void)xmlUnsetProp(xml_child(disk, "driver", true), X("copy_on_read"));
+    (void)xmlNewProp(xmlNewChild(disk, NULL, X("alias"), NULL), X("name"), X(alias));
+    (void)xmlNewChild(disk, NULL, X("readonly"), NULL);
+}
+
+/* What stays of a disk: where it is, and how QEMU opens it. */
+static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
+{
+    static const char *const gone[] = {"address", "boot", "alias",  "iotune",
+                                       "serial",  "wwn",  "vendor", "product"};
+    xmlNode *copy = xmlCopyNode(disk->node, 1);
+
+    for (size_t i = 0; copy != NULL && i < sizeof gone / sizeof gone[0]; i++) {
+        xmlNode *n = xml_child(copy, gone[i], true);
+
+        if (n != NULL) {
+            xml_drop(n);
+        }
+    }
+    if (copy != NULL && !is_file(disk) && disk->format[0] != '\0' && strcmp(disk->format, "raw") != 0) {
+        make_read_only(copy, disk->target);
+    }
+    if (copy != NULL) {
+        (void)xmlAddChild(devices, copy);
+    }
+}
+
+/* A domain that has the VM's disks, and nothing else of it. Owned by the caller; NULL: out of memory. */
+static char *make_domain(const struct domain *d)
+{
+    xmlDoc *doc = xmlNewDoc(X("1.0"));
+    xmlNode *root = xmlNewNode(NULL, X("domain")), *os, *type, *devices;
+    xmlBuffer *text = xmlBufferCreate();
+    char name[300], *out = NULL;
+
+    if (doc != NULL && root != NULL && text != NULL) {
+        (void)xmlDocSetRootElement(doc, root);
+        (void)xmlNewProp(root, X("type"), X(d->type));
+        (void)snprintf(name, sizeof name, "%.200s" NAME_ENDS, d->name);
+        (void)xmlNewTextChild(root, NULL, X("name"), X(name));
+        (void)xmlNewProp(xmlNewTextChild(root, NULL, X("memory"), X(MEMORY)), X("unit"), X("MiB"));
+        (void)xmlNewTextChild(root, NULL, X("vcpu"), X("1"));
+        os = xmlNewChild(root, NULL, X("os"), NULL);
+        type = xmlNewTextChild(os, NULL, X("type"), X("hvm"));
+        if (d->arch != NULL && d->arch[0] != '\0') {
+            (void)xmlNewProp(type, X("arch"), X(d->arch));
+        }
+        devices = xmlNewChild(root, NULL, X("devices"), NULL);
+        for (size_t i = 0; i < d->n_disks; i++) {
+            if (is_guest_disk(&d->disks[i]) && d->disks[i].writable) {
+                copy_disk_element(devices, &d->disks[i]);
+            }
+        }
+        out = xmlNodeDump(text, doc, root, 0, 0) >= 0 ? strdup((const char *)xmlBufferContent(text)) : NULL;
+    }
+    xmlBufferFree(text);
+    xmlFreeDoc(doc);
+    return out;
+}
+
+/* libvirt ends it when this connection does, whatever happens to this process. */
+static int start_paused(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_STRING_BUFLEN], struct err *e)
+{
+    AUTO_DOMAIN virDomainPtr dom =
+        virDomainCreateXML(conn, xml, VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY);
+
+    return dom != NULL && virDomainGetUUIDString(dom, uuid) == 0
+               ? RC_OK
+               : err_set(e, RC_BUSY, "cannot open the disks of the stopped VM: %s", virt_why());
+}
+
+bool source_may_start_while_open(const char *definition)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+
+    if (domain_load(definition, strlen(definition), "the VM's definition", &d, NULL) != RC_OK) {
+        return true;
+    }
+    for (size_t i = 0; i < d.n_disks; i++) {
+        const struct domain_disk *disk = &d.disks[i];
+
+        if (!is_guest_disk(disk) || !disk->writable) {
+            continue;
+        }
+        return !is_file(disk); /* C7: the lock on the first image file keeps the VM from starting */
+    }
+    return false;
+}
+
+int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
+                        struct err *e)
+{
+    struct offline *offline = NULL;
+    char *xml = NULL;
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    virConnectPtr conn = NULL;
+    int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
+
+    memset(s, 0, sizeof *s);
+    if (rc == RC_OK && ((xml = make_domain(&d)) == NULL || (offline = mark_images(&d)) == NULL)) {
+        rc = err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    rc = rc == RC_OK ? virt_open("qemu:///system", false, &conn, e) : rc;
+    rc = rc == RC_OK ? start_paused(conn, xml, offline->uuid, e) : rc;
+    s->keeper = conn;
+    s->offline = offline;
+    rc = rc == RC_OK ? open_domain(s, offline->uuid, only, folder, false, e) : rc;
+    if (rc == RC_OK) {
+        free(s->xml);
+        s->xml = strdup(definition);
+        rc = s->xml != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    free(xml);
+    return rc;
+}
+
+void source_close(struct source *s)
+{
+    free(s->xml);
+    if (s->dom != NULL) {
+        (void)virDomainFree(s->dom);
+    }
+    if (s->conn != NULL) {
+        (void)virConnectClose(s->conn);
+    }
+    close_offline(s);
+    if (s->keeper != NULL) {
+        (void)virConnectClose(s->keeper);
+    }
+    memset(s, 0, sizeof *s);
+}
+
+/* ---- freezing the guest ---- */
+
+#define LOCKS        "/run/clusterd/freezes"
+#define LOCK_MS      2000
+#define FREEZE_MS    10000 /* a guest may have programs that write something first */
+#define HOLD_MS      5000
+#define THAW_MS      (24L * 3600 * 1000)
+#define PAUSE_MAX_MS 5000
+
+enum { SAID_FD = 3, UNTIL_FD };
+
+/* This process can outlive the cycle, so it must not keep the cycle's locks and pipes open. */
+static bool keep_only(int said, int until)
+{
+    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+    int fds[] = {null, null, null, said, until};
+
+    for (int i = 0; i <= UNTIL_FD; i++) {
+        fds[i] = fcntl(fds[i], F_DUPFD, UNTIL_FD + 1);
+    }
+    for (int i = 0; i <= UNTIL_FD; i++) {
+        if (dup2(fds[i], i) < 0) {
+            return false;
+        }
+    }
+    (void)close_range(UNTIL_FD + 1, ~0U, 0);
+    return true;
+}
+
+/* Connects each time, because libvirtd may have restarted. */
+static bool thaw(const char *uuid)
+{
+    virConnectPtr conn;
+    virDomainPtr dom;
+    bool thawed = false;
+
+    if (virt_open("qemu:///system", false, &conn, NULL) != RC_OK) {
+        return false;
+    }
+    if (virt_find(conn, uuid, &dom) == 1) {
+        thawed = virDomainFSThaw(dom, NULL, 0, 0) >= 0;
+        (void)virDomainFree(dom);
+    }
+    (void)virConnectClose(conn);
+    return thawed;
+}
+
+static void thaw_until_thawed(const char *uuid)
+{
+    long until = ocf_now_ms() + THAW_MS, pause_ms = 500;
+
+    while (!thaw(uuid) && qemu_find(uuid) != 0 && ocf_now_ms() < until) {
+        ocf_sleep_ms(pause_ms);
+        pause_ms = pause_ms * 2 < PAUSE_MAX_MS ? pause_ms * 2 : PAUSE_MAX_MS;
+    }
+}
+
+/* In a process of its own, one for each VM: a late thaw must not end the next freeze. */
+static void freeze_and_thaw(const char *uuid, int said, int until)
+{
+    struct pollfd end = {.fd = UNTIL_FD, .events = POLLIN};
+    virConnectPtr conn;
+    virDomainPtr dom;
+    bool held, refused;
+
+    (void)setsid();
+    (void)signal(SIGTERM, SIG_IGN);
+    (void)signal(SIGPIPE, SIG_IGN);
+    if (!keep_only(said, until) || lock_take(LOCKS, uuid, LOCK_MS, NULL) < 0 ||
+        virt_open("qemu:///system", false, &conn, NULL) != RC_OK || virt_find(conn, uuid, &dom) != 1) {
+        _exit(1);
+    }
+    held = virDomainFSFreeze(dom, NULL, 0, 0) >= 0;
+    refused = !held && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED;
+    if (write(SAID_FD, held ? "y" : "n", 1) == 1 && held) {
+        (void)poll(&end, 1, HOLD_MS);
+    }
+    /* Also after an error: some file systems may be frozen, and a request that timed out may still run. */
+    if (virDomainFSThaw(dom, NULL, 0, 0) < 0 &&
+        !(refused && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED)) {
+        thaw_until_thawed(uuid);
+    }
+    _exit(0);
+}
+
+static void begin_freeze(struct freeze *f)
+{
+    int said[2], until[2];
+    struct pollfd heard;
+    char word = 'n';
+
+    if (pipe(said) < 0) {
+        return;
+    }
+    if (pipe(until) < 0) {
+        (void)close(said[0]);
+        (void)close(said[1]);
+        return;
+    }
+    f->pid = fork();
+    if (f->pid == 0) {
+        (void)close(said[0]);
+        (void)close(until[1]);
+        freeze_and_thaw(f->uuid, said[1], until[0]);
+    }
+    (void)close(said[1]);
+    (void)close(until[0]);
+    f->until = until[1];
+    heard = (struct pollfd){.fd = said[0], .events = POLLIN};
+    f->held = f->pid > 0 && poll(&heard, 1, FREEZE_MS) == 1 && read(said[0], &word, 1) == 1 && word == 'y';
+    (void)close(said[0]);
+}
+
+void freeze_guest(void *ctx, bool hold)
+{
+    struct freeze *f = ctx;
+
+    if (hold) {
+        f->held = false;
+        f->pid = -1;
+        begin_freeze(f);
+    } else if (f->pid > 0) {
+        (void)close(f->until);
+        (void)waitpid(f->pid, NULL, WNOHANG); /* its agent may hang */
+        f->pid = -1;
+    }
+}

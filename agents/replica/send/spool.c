@@ -1,0 +1,261 @@
+#include "replica/send/spool.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "common/units.h"
+#include "volume/volume.h"
+
+#define FOLDER   "%.4000s/.clusterd"
+#define BACKUP   "backup."
+#define PART_MIN (1ull << 20)
+
+int spool_open(struct spool *s, const char *volume, const char *uuid, struct err *e)
+{
+    int n, rc;
+
+    memset(s, 0, sizeof *s);
+    s->fd = -1;
+    s->part = SPOOL_PART;
+    n = snprintf(s->folder, sizeof s->folder, FOLDER "/replica/%.40s", volume, uuid);
+    if (n >= (int)sizeof s->folder) {
+        return err_set(e, RC_BAD_INPUT, "volume path '%.100s…' is too long", volume);
+    }
+    rc = files_mkdirs(s->folder, 0711, e);
+    if (rc == RC_OK) {
+        char ours[4096];
+
+        /* QEMU's user opens files here by their names, and can list none. */
+        (void)snprintf(ours, sizeof ours, FOLDER, volume);
+        (void)chmod(ours, 0711);
+    }
+    return rc;
+}
+
+/* ---- writing ---- */
+
+static void path_of(const struct spool *s, uint64_t point, uint32_t part, char out[4200])
+{
+    (void)snprintf(out, 4200, "%s/%s%" PRIu64 ".%" PRIu32 ".delta", s->folder, s->backup ? BACKUP : "", point,
+                   part);
+}
+
+static int close_file(struct spool *s, bool last, struct err *e)
+{
+    uint64_t stored, changed;
+    int rc;
+
+    delta_size(s->out, &stored, &changed);
+    rc = delta_end(s->out, last, e);
+    s->out = NULL;
+    if (close(s->fd) < 0 && rc == RC_OK) {
+        rc = err_set(e, RC_IO, "cannot write to '%s': %s", s->folder, strerror(errno));
+    }
+    s->fd = -1;
+    s->stored += stored;
+    s->changed += changed;
+    s->head.part++;
+    return rc;
+}
+
+void spool_close(struct spool *s)
+{
+    if (s->out != NULL) {
+        delta_abandon(s->out);
+        (void)close(s->fd);
+        s->out = NULL;
+    }
+}
+
+uint64_t spool_free_bytes(const struct spool *s)
+{
+    struct statvfs fs;
+
+    return statvfs(s->folder, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
+}
+
+/* The spool is on a volume of VMs, which pause when it is full. Parts become smaller as it fills up. */
+static int fit_part(struct spool *s, struct err *e)
+{
+    uint64_t free_bytes = spool_free_bytes(s);
+
+    if (free_bytes < VOLUME_RESERVE + 2 * PART_MIN) {
+        (void)err_set(e, RC_IO,
+                      "cannot write temporary files in '%.200s': the volume is full (%s free, %s reserved "
+                      "for running VMs)",
+                      s->folder, size_text(free_bytes).text, size_text(VOLUME_RESERVE).text);
+        err_hint(e, "free some space on that volume; none of the VM's disk changes are lost");
+        return RC_IO;
+    }
+    s->fits = (free_bytes - VOLUME_RESERVE) / 2;
+    return RC_OK;
+}
+
+static int open_file(struct spool *s, struct err *e)
+{
+    char path[4200];
+    int rc;
+
+    path_of(s, s->head.point, s->head.part, path);
+    s->fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (s->fd < 0) {
+        return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
+    }
+    rc = delta_begin(&s->out, s->fd, &s->head, e);
+    if (rc != RC_OK) {
+        (void)close(s->fd);
+    }
+    return rc;
+}
+
+void spool_begin(struct spool *s, const struct delta_head *head)
+{
+    s->head = *head;
+    s->stored = s->changed = 0;
+}
+
+bool spool_is_full(const struct spool *s)
+{
+    uint64_t stored = 0, changed;
+
+    if (s->out != NULL) {
+        delta_size(s->out, &stored, &changed);
+    }
+    return stored >= s->part || (s->out != NULL && stored >= s->fits);
+}
+
+int spool_put(struct spool *s, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
+{
+    int rc = spool_is_full(s) ? close_file(s, false, e) : RC_OK;
+
+    if (rc == RC_OK && s->out == NULL) {
+        rc = fit_part(s, e);
+        rc = rc == RC_OK ? open_file(s, e) : rc;
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return data != NULL ? delta_put(s->out, disk, offset, data, (uint32_t)len, e)
+                        : delta_put_zeros(s->out, disk, offset, len, e);
+}
+
+int spool_finish(struct spool *s, bool last, struct err *e)
+{
+    int rc = s->out == NULL ? open_file(s, e) : RC_OK;
+
+    return rc == RC_OK ? close_file(s, last, e) : rc;
+}
+
+/* ---- what waits ---- */
+
+/* Calls see() for each file, in no order. */
+static void each_file(const struct spool *s,
+                      void (*see)(void *ctx, const char *path, uint64_t point, uint32_t part), void *ctx)
+{
+    AUTO_CLOSEDIR DIR *dir = opendir(s->folder);
+    const struct dirent *d;
+    uint64_t point;
+    uint32_t part;
+    char path[4400];
+    int n;
+
+    while (dir != NULL && (d = readdir(dir)) != NULL) {
+        bool backup = strncmp(d->d_name, BACKUP, sizeof BACKUP - 1) == 0;
+        const char *name = d->d_name + (backup ? sizeof BACKUP - 1 : 0);
+
+        n = 0;
+        if (backup == s->backup && sscanf(name, "%" SCNu64 ".%" SCNu32 ".delta%n", &point, &part, &n) == 2 &&
+            n > 0 && name[n] == '\0') {
+            (void)snprintf(path, sizeof path, "%s/%s", s->folder, d->d_name);
+            see(ctx, path, point, part);
+        }
+    }
+}
+
+struct first {
+    uint64_t point;
+    uint32_t part;
+    bool found;
+};
+
+static void find_first(void *ctx, const char *path, uint64_t point, uint32_t part)
+{
+    struct first *f = ctx;
+
+    (void)path;
+    if (!f->found || point < f->point || (point == f->point && part < f->part)) {
+        *f = (struct first){point, part, true};
+    }
+}
+
+int spool_next(const struct spool *s, struct delta_head *head, int *fd, struct err *e)
+{
+    struct first f = {0, 0, false};
+    struct delta_reader *r;
+    char path[4200];
+    int rc;
+
+    each_file(s, find_first, &f);
+    if (!f.found) {
+        return RC_NOT_FOUND;
+    }
+    path_of(s, f.point, f.part, path);
+    *fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (*fd < 0) {
+        return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
+    }
+    rc = delta_open(&r, *fd, head, e);
+    delta_close(r);
+    if (rc != RC_OK) {
+        (void)close(*fd);
+    }
+    return rc;
+}
+
+void spool_sent(const struct spool *s, const struct delta_head *head)
+{
+    char path[4200];
+
+    path_of(s, head->point, head->part, path);
+    (void)unlink(path);
+}
+
+static void drop_file(void *ctx, const char *path, uint64_t point, uint32_t part)
+{
+    (void)ctx;
+    (void)point;
+    (void)part;
+    (void)unlink(path);
+}
+
+void spool_drop(const struct spool *s)
+{
+    each_file(s, drop_file, NULL);
+}
+
+static void count_file(void *ctx, const char *path, uint64_t point, uint32_t part)
+{
+    struct stat st;
+
+    (void)point;
+    (void)part;
+    *(uint64_t *)ctx += stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+}
+
+uint64_t spool_waits(const struct spool *s)
+{
+    uint64_t bytes = 0;
+
+    each_file(s, count_file, &bytes);
+    return bytes;
+}

@@ -1,0 +1,102 @@
+#include "replica/send/tasks.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/rc.h"
+
+int tasks_begin(struct tasks *t, struct err *e)
+{
+    t->task =
+        mmap(NULL, TASKS_MAX * sizeof *t->task, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (t->task == MAP_FAILED) {
+        t->task = NULL;
+        return err_set(e, RC_NO_MEMORY, "cannot allocate memory for the list of replication tasks: %s",
+                       strerror(errno));
+    }
+    return RC_OK;
+}
+
+struct task *tasks_new(struct tasks *t, enum task_kind kind)
+{
+    unsigned lines = 0;
+    struct task *unused = NULL;
+
+    for (unsigned i = 0; i < TASKS_MAX; i++) {
+        lines += t->task[i].kind == TASK_LINE;
+        unused = t->task[i].kind == TASK_NONE ? &t->task[i] : unused;
+    }
+    if (unused == NULL || (kind == TASK_LINE && lines >= TASKS_LINES)) {
+        return NULL;
+    }
+    memset(unused, 0, sizeof *unused);
+    unused->kind = kind;
+    return unused;
+}
+
+void task_alive(void)
+{
+    (void)alarm(TASK_SILENT_S);
+}
+
+/* The replicator's own signals are blocked, and read by its loop. */
+static void become_task(pid_t parent)
+{
+    sigset_t none;
+
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent) {
+        _exit(1); /* it has died before that */
+    }
+    (void)sigemptyset(&none);
+    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    task_alive();
+}
+
+int tasks_run(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx, struct err *e)
+{
+    pid_t parent = getpid(), pid;
+
+    t->rc = RC_FAILED; /* until it says otherwise */
+    pid = fork();
+    if (pid == 0) {
+        become_task(parent);
+        t->rc = work(t, ctx);
+        _exit(0);
+    }
+    if (pid < 0) {
+        t->kind = TASK_NONE;
+        return err_set(e, RC_FAILED, "cannot start a process: %s", strerror(errno));
+    }
+    t->pid = pid; /* by this process alone: the memory is shared */
+    return RC_OK;
+}
+
+struct task *tasks_ended(struct tasks *t)
+{
+    int status;
+    pid_t pid = waitpid(-1, &status, WNOHANG);
+
+    for (unsigned i = 0; pid > 0 && i < TASKS_MAX; i++) {
+        struct task *one = &t->task[i];
+
+        if (one->kind == TASK_NONE || one->pid != pid) {
+            continue;
+        }
+        if (WIFSIGNALED(status)) {
+            one->rc =
+                WTERMSIG(status) == SIGALRM
+                    ? err_set(&one->news.err, RC_TIMED_OUT,
+                              "the replication task made no progress for %d minutes", TASK_SILENT_S / 60)
+                    : err_set(&one->news.err, RC_FAILED, "the replication task was killed by signal %d",
+                              WTERMSIG(status));
+        }
+        return one;
+    }
+    return NULL;
+}

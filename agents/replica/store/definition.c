@@ -1,0 +1,452 @@
+#include "replica/store/definition.h"
+
+#include <libxml/tree.h>
+#include <string.h>
+
+#include "common/rc.h"
+#include "domain/xml_edit.h"
+#include "domain/xml_read.h"
+#include "replica/store/store_impl.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+/* The card's network or bridge gets its name here. */
+static void rename_network(xmlNode *card, struct json_object *networks)
+{
+    static const char *const names[] = {"network", "bridge", "dev"};
+    xmlNode *source = xml_child(card, "source", true);
+
+    for (size_t i = 0; source != NULL && i < sizeof names / sizeof names[0]; i++) {
+        xmlChar *old = xmlGetNoNsProp(source, X(names[i]));
+        struct json_object *name = NULL;
+
+        if (old != NULL && json_object_object_get_ex(networks, (const char *)old, &name)) {
+            (void)xmlSetProp(source, X(names[i]), X(json_object_get_string(name)));
+        }
+        xmlFree(old);
+    }
+}
+
+/* H3: nothing of production hears of it. */
+static void isolate(xmlNode *card, const char *network)
+{
+    xmlNode *source = xml_child(card, "source", true), *link = xml_child(card, "link", true);
+
+    if (network[0] == '\0') {
+        link = link != NULL ? link : xmlNewChild(card, NULL, X("link"), NULL);
+        (void)xmlSetProp(link, X("state"), X("down"));
+        return;
+    }
+    if (source != NULL) {
+        xml_drop(source);
+    }
+    (void)xmlSetProp(card, X("type"), X("network"));
+    (void)xmlSetProp(xmlNewChild(card, NULL, X("source"), NULL), X("network"), X(network));
+}
+
+static void adapt_cards(xmlNode *devices, struct json_object *networks, bool test, const char *network)
+{
+    for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
+        if (n->type != XML_ELEMENT_NODE || strcmp((const char *)n->name, "interface") != 0) {
+            continue;
+        }
+        rename_network(n, networks);
+        if (test) {
+            isolate(n, network);
+        }
+    }
+}
+
+char *adapt_text(xmlDoc *doc, struct err *err)
+{
+    xmlBuffer *text = xmlBufferCreate();
+    char *out = NULL;
+
+    if (text != NULL && xmlNodeDump(text, doc, xmlDocGetRootElement(doc), 0, 0) >= 0) {
+        out = strdup((const char *)xmlBufferContent(text));
+    }
+    if (out == NULL) {
+        (void)err_set(err, RC_NO_MEMORY, "out of memory");
+    }
+    xmlBufferFree(text);
+    return out;
+}
+
+/* It is another VM than the one that it was copied from. */
+static void drop_uuid(xmlNode *root)
+{
+    xmlNode *uuid = xml_child(root, "uuid", true);
+
+    if (uuid != NULL) {
+        xml_drop(uuid);
+    }
+}
+
+static bool is_called(const xmlNode *n, const char *name)
+{
+    return n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, name) == 0;
+}
+
+/* Two VMs of one host cannot write to one file: what its serial ports say goes to its own console alone. */
+static void free_consoles(xmlNode *devices)
+{
+    for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
+        bool is_port = is_called(n, "serial") || is_called(n, "console");
+        xmlNode *source = is_port ? xml_child(n, "source", true) : NULL;
+        xmlNode *log = is_port ? xml_child(n, "log", true) : NULL;
+        xmlChar *type = is_port ? xmlGetNoNsProp(n, X("type")) : NULL;
+
+        if (type != NULL && strcmp((const char *)type, "file") == 0) {
+            (void)xmlSetProp(n, X("type"), X("pty"));
+            if (source != NULL) {
+                xml_drop(source);
+            }
+        }
+        if (log != NULL) {
+            xml_drop(log);
+        }
+        xmlFree(type);
+    }
+}
+
+char *adapt_definition(const char *xml, struct json_object *networks, bool test, const char *network,
+                       struct err *err)
+{
+    xmlDoc *doc = xml_read(xml, strlen(xml), "the VM's definition", err);
+    xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL;
+    char *out;
+
+    if (root == NULL) {
+        xmlFreeDoc(doc);
+        return NULL;
+    }
+    adapt_cards(xml_child(root, "devices", true), networks, test, network);
+    if (test) {
+        free_consoles(xml_child(root, "devices", true));
+        drop_uuid(root);
+    }
+    out = adapt_text(doc, err);
+    xmlFreeDoc(doc);
+    return out;
+}
+
+/* ---- a copy that only has to come up ---- */
+
+/* A card without a link, for which the host needs no network. */
+static void unplug(xmlNode *card)
+{
+    static const char *const gone[] = {"source", "link", "vlan", "mtu"};
+
+    for (size_t i = 0; i < sizeof gone / sizeof gone[0]; i++) {
+        xmlNode *child = xml_child(card, gone[i], true);
+
+        if (child != NULL) {
+            xml_drop(child);
+        }
+    }
+    (void)xmlSetProp(card, X("type"), X("user"));
+    (void)xmlSetProp(xmlNewChild(card, NULL, X("link"), NULL), X("state"), X("down"));
+}
+
+char *adapt_for_proof(const char *xml, const char *console, struct err *err)
+{
+    xmlDoc *doc = xml_read(xml, strlen(xml), "the VM's definition", err);
+    xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL,
+            *devices = xml_child(root, "devices", true);
+    xmlNode *serial;
+    char *out;
+
+    if (devices == NULL) {
+        xmlFreeDoc(doc);
+        (void)err_set(err, RC_BAD_INPUT, "the VM's definition has no devices");
+        return NULL;
+    }
+    for (xmlNode *n = devices->children, *next; n != NULL; n = next) {
+        next = n->next;
+        if (is_called(n, "serial") || is_called(n, "console")) {
+            xml_drop(n);
+        } else if (is_called(n, "interface")) {
+            unplug(n);
+        }
+    }
+    serial = xmlNewChild(devices, NULL, X("serial"), NULL);
+    (void)xmlSetProp(serial, X("type"), X("file"));
+    (void)xmlSetProp(xmlNewChild(serial, NULL, X("source"), NULL), X("path"), X(console));
+    drop_uuid(root);
+    out = adapt_text(doc, err);
+    xmlFreeDoc(doc);
+    return out;
+}
+
+/* ---- sanitizing ---- */
+
+/*
+ * The definition of a VM that came from another site (H3).
+ *
+ * Only what is known to name nothing of a host stays: who may send replicas here must not be able to name a
+ * file, a device or a program of this host by them. Networks are mapped by whoever adds the VM.
+ */
+
+typedef const char *const words;
+
+static words of_domain[] = {
+    "name",        "uuid",      "genid",     "title",   "description", "metadata", "memory", "currentMemory",
+    "maxMemory",   "vcpu",      "iothreads", "sysinfo", "os",          "features", "cpu",    "clock",
+    "on_poweroff", "on_reboot", "on_crash",  "pm",      "devices",     NULL};
+static words of_os[] = {"type",  "boot",   "bootmenu", "bios",    "smbios", "firmware", "loader",
+                        "nvram", "kernel", "initrd",   "cmdline", "dtb",    NULL};
+static words of_disk[] = {"driver", "target",  "boot",    "serial",   "wwn",      "vendor", "product",
+                          "alias",  "address", "blockio", "geometry", "readonly", NULL};
+static words of_card[] = {"mac", "source", "model",  "link",  "boot", "address",
+                          "mtu", "vlan",   "driver", "alias", NULL};
+static words of_port[] = {"target", "address", "alias", NULL};
+static words of_screen[] = {NULL};
+static words of_tpm[] = {"backend", "address", "alias", NULL};
+static words of_plain[] = {"model",   "driver", "target", "address", "alias",        "master",
+                           "backend", "rate",   "cid",    "stats",   "acceleration", NULL};
+
+static bool is_one_of(const char *word, words *list)
+{
+    while (*list != NULL && strcmp(word, *list) != 0) {
+        list++;
+    }
+    return *list != NULL;
+}
+
+/* Elements that are in a namespace are programs' own: the arguments of QEMU are such. */
+static void keep_only(xmlNode *parent, words *list)
+{
+    for (xmlNode *n = parent->children, *next; n != NULL; n = next) {
+        next = n->next;
+        if (n->type != XML_TEXT_NODE &&
+            (n->type != XML_ELEMENT_NODE || n->ns != NULL || !is_one_of((const char *)n->name, list))) {
+            xml_drop(n);
+        }
+    }
+}
+
+static void attribute(const xmlNode *n, const char *name, char out[128])
+{
+    xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
+    size_t len = value != NULL ? strlen((const char *)value) : 0;
+
+    memcpy(out, value != NULL && len < 128 ? (const char *)value : "",
+           value != NULL && len < 128 ? len + 1 : 1);
+    xmlFree(value);
+}
+
+static bool has_value(const xmlNode *n, const char *name, words *list)
+{
+    char value[128];
+
+    attribute(n, name, value);
+    return is_one_of(value, list);
+}
+
+static void drop_child(xmlNode *n, const char *name)
+{
+    xmlNode *child = xml_child(n, name, true);
+
+    if (child != NULL) {
+        xml_drop(child);
+    }
+}
+
+/* ---- firmware ---- */
+
+/* What packages bring is the same at each site, and no secret. */
+static bool is_from_package(const char *path)
+{
+    return strncmp(path, "/usr/share/", strlen("/usr/share/")) == 0 && strstr(path, "..") == NULL;
+}
+
+static void judge_os(xmlNode *os)
+{
+    static words files[] = {"loader", "kernel", "initrd", "dtb", NULL};
+    xmlNode *nvram = xml_child(os, "nvram", true);
+    char template[128];
+
+    keep_only(os, of_os);
+    for (words *f = files; *f != NULL; f++) {
+        xmlNode *n = xml_child(os, *f, true);
+        xmlChar *path = n != NULL ? xmlNodeGetContent(n) : NULL;
+
+        if (path != NULL && path[0] != '\0' && !is_from_package((const char *)path)) {
+            xml_drop(n);
+        }
+        xmlFree(path);
+    }
+    attribute(nvram, "template", template);
+    if (nvram != NULL) { /* the VM begins with new variables: their file was the source's */
+        xml_drop(nvram);
+    }
+    if (is_from_package(template)) {
+        (void)xmlSetProp(xmlNewChild(os, NULL, X("nvram"), NULL), X("template"), X(template));
+    }
+}
+
+/* ---- devices: false: it is left out ---- */
+
+static bool judge_disk(xmlNode *n, const struct placed_disk *disk, unsigned disks)
+{
+    xmlNode *driver, *source;
+    char target[128];
+
+    attribute(xml_child(n, "target", true), "dev", target);
+    if (has_value(n, "device", (words[]){"cdrom", "floppy", NULL})) {
+        keep_only(n, of_disk); /* an empty drive */
+        drop_child(n, "driver");
+        (void)xmlSetProp(n, X("type"), X("file"));
+        return true;
+    }
+    for (unsigned i = 0; i < disks; i++) {
+        if (strcmp(disk[i].name, target) != 0) {
+            continue;
+        }
+        keep_only(n, of_disk);
+        (void)xmlSetProp(n, X("type"), X("file"));
+        (void)xmlSetProp(n, X("device"), X("disk"));
+        driver = xml_child(n, "driver", true);
+        driver = driver != NULL ? driver : xmlNewChild(n, NULL, X("driver"), NULL);
+        (void)xmlSetProp(driver, X("name"), X("qemu"));
+        (void)xmlSetProp(driver, X("type"), X("qcow2"));
+        source = xmlNewChild(n, NULL, X("source"), NULL);
+        (void)xmlSetProp(source, X("file"), X(disk[i].path));
+        return true;
+    }
+    return false;
+}
+
+static bool judge_card(xmlNode *n)
+{
+    keep_only(n, of_card);
+    return has_value(n, "type", (words[]){"network", "bridge", "direct", "user", NULL});
+}
+
+static bool judge_port(xmlNode *n)
+{
+    bool channel = strcmp((const char *)n->name, "channel") == 0;
+
+    keep_only(n, of_port);
+    if (channel) { /* libvirt finds a place for its socket */
+        return has_value(n, "type", (words[]){"unix", "spicevmc", NULL});
+    }
+    (void)xmlSetProp(n, X("type"), X("pty"));
+    (void)xmlUnsetProp(n, X("tty"));
+    return true;
+}
+
+static bool judge_screen(xmlNode *n)
+{
+    static words gone[] = {"listen", "port", "tlsPort", "websocket", "socket", "display", "xauth", NULL};
+
+    keep_only(n, of_screen);
+    for (words *a = gone; *a != NULL; a++) {
+        (void)xmlUnsetProp(n, X(*a));
+    }
+    (void)xmlSetProp(n, X("autoport"), X("yes"));
+    return has_value(n, "type", (words[]){"vnc", "spice", NULL});
+}
+
+static bool judge_tpm(xmlNode *n)
+{
+    xmlNode *backend = xml_child(n, "backend", true);
+
+    keep_only(n, of_tpm);
+    if (backend != NULL) {
+        keep_only(backend, (words[]){NULL});
+    }
+    return has_value(backend, "type", (words[]){"emulator", NULL});
+}
+
+static bool judge_rng(xmlNode *n)
+{
+    xmlNode *backend = xml_child(n, "backend", true);
+    xmlChar *from = backend != NULL ? xmlNodeGetContent(backend) : NULL;
+    bool fine = from != NULL &&
+                is_one_of((const char *)from, (words[]){"", "/dev/urandom", "/dev/random", NULL}) &&
+                has_value(backend, "model", (words[]){"random", "builtin", NULL});
+
+    keep_only(n, of_plain);
+    xmlFree(from);
+    return fine;
+}
+
+static bool judge_plain(xmlNode *n)
+{
+    static words known[] = {"controller", "video", "sound", "memballoon", "watchdog",
+                            "panic",      "iommu", "hub",   "vsock",      NULL};
+
+    if (strcmp((const char *)n->name, "input") == 0 &&
+        !has_value(n, "type", (words[]){"tablet", "mouse", "keyboard", NULL})) {
+        return false;
+    }
+    keep_only(n, of_plain);
+    return is_one_of((const char *)n->name, known) || strcmp((const char *)n->name, "input") == 0;
+}
+
+static bool judge_device(xmlNode *n, const struct placed_disk *disk, unsigned disks)
+{
+    const char *kind = (const char *)n->name;
+
+    return strcmp(kind, "disk") == 0                                          ? judge_disk(n, disk, disks)
+           : strcmp(kind, "interface") == 0                                   ? judge_card(n)
+           : strcmp(kind, "graphics") == 0                                    ? judge_screen(n)
+           : strcmp(kind, "tpm") == 0                                         ? judge_tpm(n)
+           : strcmp(kind, "rng") == 0                                         ? judge_rng(n)
+           : is_one_of(kind, (words[]){"serial", "console", "channel", NULL}) ? judge_port(n)
+                                                                              : judge_plain(n);
+}
+
+/* ---- all of it ---- */
+
+static void judge(xmlNode *domain, const struct placed_disk *disk, unsigned disks)
+{
+    xmlNode *os, *devices, *sysinfo;
+
+    keep_only(domain, of_domain);
+    (void)xmlUnsetProp(domain, X("id")); /* it runs there, not here */
+    os = xml_child(domain, "os", true);
+    devices = xml_child(domain, "devices", true);
+    sysinfo = xml_child(domain, "sysinfo", true);
+    if (os != NULL) {
+        judge_os(os);
+    }
+    if (sysinfo != NULL && !has_value(sysinfo, "type", (words[]){"smbios", NULL})) {
+        xml_drop(sysinfo); /* others are files */
+    }
+    for (xmlNode *n = devices != NULL ? devices->children : NULL, *next; n != NULL; n = next) {
+        next = n->next;
+        if (n->type != XML_TEXT_NODE &&
+            (n->type != XML_ELEMENT_NODE || n->ns != NULL || !judge_device(n, disk, disks))) {
+            xml_drop(n);
+        }
+    }
+}
+
+int store_definition(const char *xml, const struct placed_disk *disk, unsigned disks, char **out,
+                     struct err *e)
+{
+    xmlDoc *doc = xml != NULL ? xml_read(xml, strlen(xml), "the definition from the other site", e) : NULL;
+    xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL;
+    xmlBuffer *text = xmlBufferCreate();
+    int rc = RC_OK;
+
+    *out = NULL;
+    if (xml == NULL) {
+        rc = err_set(e, RC_NOT_FOUND, "the other site has not sent the VM's definition");
+    } else if (doc == NULL) {
+        rc = RC_BAD_INPUT;
+    } else if (root == NULL || strcmp((const char *)root->name, "domain") != 0) {
+        rc = err_set(e, RC_BAD_INPUT, "the other site sent something that is not a domain XML");
+    } else {
+        judge(root, disk, disks);
+        if (text != NULL && xmlNodeDump(text, doc, root, 0, 0) >= 0) {
+            *out = strdup((const char *)xmlBufferContent(text));
+        }
+        rc = *out != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    xmlBufferFree(text);
+    xmlFreeDoc(doc);
+    return rc;
+}

@@ -1,0 +1,723 @@
+#include "replica/store/store.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/program.h"
+#include "common/buf.h"
+#include "common/cleanup.h"
+#include "common/json.h"
+#include "common/json_access.h"
+#include "common/name.h"
+#include "common/rc.h"
+#include "replica/protocol/message.h"
+#include "replica/store/store_impl.h"
+#include "volume/volume.h"
+
+#define UUID_LENGTH 36
+#define HOUR_MS     3600000
+#define BUSY_MS     2000
+
+void store_site(const char *folder, char out[STORE_PATH])
+{
+    const char *end = strrchr(folder, '/');
+
+    (void)snprintf(out, STORE_PATH, "%.*s", end != NULL ? (int)(end - folder) : 0, folder);
+}
+
+void store_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
+{
+    int n = snprintf(out, STORE_PATH, "%s/", s->folder); /* fits: see place() */
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(out + n, (size_t)(STORE_PATH - n), fmt, ap);
+    va_end(ap);
+}
+
+void store_image(const struct store *s, const struct layer_disk *d, char out[STORE_PATH])
+{
+    store_path(s, out, "%s.%u.qcow2", d->name, d->image);
+}
+
+bool store_keeps(int64_t before_ms, int64_t time_ms)
+{
+    return before_ms / HOUR_MS != time_ms / HOUR_MS; /* a clock that was set back stops nothing */
+}
+
+int store_writable(const struct store *s, struct err *e)
+{
+    if (s->lock < 0) {
+        return err_set(e, RC_REFUSED, "cannot change the replica, because it was opened read-only");
+    }
+    if (s->has->lost) {
+        return err_set(e, RC_IO,
+                       "cannot change the replica in '%s': an earlier error occurred, and the replica's "
+                       "state could not be reread from disk afterward",
+                       s->folder);
+    }
+    if (s->state != STORE_RECEIVING) {
+        return err_set(
+            e, RC_REFUSED,
+            "VM '%s' was failed over to the replica site, so its replica no longer accepts changes", s->name);
+    }
+    return RC_OK;
+}
+
+/* ---- points ---- */
+
+struct layer *store_unfinished(const struct store *s)
+{
+    struct layer *top = s->has->layers > 0 ? s->has->layer[s->has->layers - 1] : NULL;
+
+    return top != NULL && top->at.point == 0 ? top : NULL;
+}
+
+struct layer *store_layer(const struct store *s, uint64_t point)
+{
+    for (unsigned i = s->has->layers; i-- > 0;) {
+        struct layer *l = s->has->layer[i];
+
+        if (l->at.point != 0 && (point == 0 || l->at.point == point)) {
+            return l;
+        }
+    }
+    return NULL;
+}
+
+const char *store_xml_at(const struct store *s, const struct layer *l)
+{
+    const char *xml = NULL;
+
+    for (unsigned i = 0; i < s->has->layers; i++) {
+        xml = s->has->layer[i]->xml != NULL ? s->has->layer[i]->xml : xml;
+        if (s->has->layer[i] == l) {
+            break;
+        }
+    }
+    return xml;
+}
+
+static void add_point(struct store *s, const struct store_point *p)
+{
+    if (s->points == STORE_POINTS_MAX) {
+        s->points--;
+        memmove(s->point, s->point + 1, s->points * sizeof *s->point);
+    }
+    s->point[s->points++] = *p;
+}
+
+void store_count(struct store *s)
+{
+    const struct store_has *h = s->has;
+    const struct layer *newest = store_layer(s, 0), *unfinished = store_unfinished(s);
+    struct store_point last = newest != NULL ? newest->at : (struct store_point){.point = 0};
+
+    s->points = 0;
+    s->coming = unfinished != NULL ? unfinished->coming : 0;
+    s->parts = unfinished != NULL ? unfinished->parts : 0;
+    for (unsigned i = 0; i < h->layers; i++) {
+        if (h->layer[i]->at.kept && h->layer[i] != newest) {
+            add_point(s, &h->layer[i]->at);
+        }
+    }
+    for (unsigned i = 0; i < h->waitings; i++) {
+        const struct waiting *w = &h->waiting[i];
+
+        if (w->last && last.kept) {
+            add_point(s, &last);
+        }
+        last = w->last ? (struct store_point){w->point, w->time_ms, w->quiesced, false} : last;
+        s->coming = w->last ? 0 : w->point;
+        s->parts = w->last ? 0 : w->part + 1;
+    }
+    s->newest = last.point;
+    if (h->own != NULL) { /* there is no way back to another one */
+        s->points = 0;
+        last = h->own->at;
+    }
+    if (last.point != 0) {
+        add_point(s, &last);
+    }
+}
+
+/* ---- what waits ---- */
+
+static bool is_applied(const struct store *s, const struct waiting *w)
+{
+    const struct layer *newest = store_layer(s, 0), *unfinished = store_unfinished(s);
+
+    return (newest != NULL && w->point <= newest->at.point) ||
+           (unfinished != NULL && (w->point < unfinished->coming ||
+                                   (w->point == unfinished->coming && w->part < unfinished->parts)));
+}
+
+static bool read_head(const struct store *s, const char *name, struct waiting *w)
+{
+    static struct delta_head head;
+    AUTO_DELTA struct delta_reader *r = NULL;
+    char path[STORE_PATH];
+    bool sound = false;
+    AUTO_CLOSE int fd = -1;
+
+    store_path(s, path, "%s", name);
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd >= 0 && delta_open(&r, fd, &head, NULL) == RC_OK) {
+        sound = head.point == w->point && head.part == w->part;
+        w->base = head.base;
+        w->last = head.last;
+        w->quiesced = head.quiesced;
+        w->time_ms = head.time_ms;
+    }
+    return sound;
+}
+
+static int in_order(const void *a, const void *b)
+{
+    const struct waiting *x = a, *y = b;
+
+    return x->point != y->point ? (x->point > y->point) - (x->point < y->point)
+                                : (x->part > y->part) - (x->part < y->part);
+}
+
+static int list_waiting(struct store *s, struct err *e)
+{
+    struct store_has *h = s->has;
+    AUTO_CLOSEDIR DIR *d = opendir(s->folder);
+    const struct dirent *f;
+
+    if (d == NULL) {
+        return err_set(e, RC_IO, "cannot read '%s': %s", s->folder, strerror(errno));
+    }
+    while ((f = readdir(d)) != NULL && h->waitings < STORE_WAITING_MAX) {
+        struct waiting w = {.point = 0};
+        int end = 0;
+
+        if (sscanf(f->d_name, "%" SCNu64 ".%" SCNu32 ".%" SCNu64 ".delta%n", &w.point, &w.part, &w.bytes,
+                   &end) == 3 &&
+            end > 0 && f->d_name[end] == '\0' && !is_applied(s, &w) && read_head(s, f->d_name, &w)) {
+            h->waiting[h->waitings++] = w;
+        }
+    }
+    qsort(h->waiting, h->waitings, sizeof *h->waiting, in_order);
+    return RC_OK;
+}
+
+/* ---- files that nothing needs ---- */
+
+static bool has_image(const struct layer *l, const char *disk, uint32_t image)
+{
+    const struct layer_disk *d = layer_find(l, disk);
+
+    return d != NULL && d->image == image;
+}
+
+static bool is_needed(const struct store *s, const char *name)
+{
+    const struct store_has *h = s->has;
+    struct waiting w = {.point = 0};
+    char disk[32];
+    uint32_t image;
+    int end = 0;
+
+    if (sscanf(name, "%31[^.].%" SCNu32 ".qcow2%n", disk, &image, &end) == 2 && end > 0 && !name[end]) {
+        for (unsigned i = 0; i < h->layers; i++) {
+            if (has_image(h->layer[i], disk, image)) {
+                return true;
+            }
+        }
+        return has_image(h->own, disk, image);
+    }
+    end = 0;
+    if (sscanf(name, "%" SCNu64 ".%" SCNu32 ".%*u.delta%n", &w.point, &w.part, &end) == 2 && end > 0) {
+        return !is_applied(s, &w);
+    }
+    end = 0;
+    if (sscanf(name, "%" SCNu64 ".%" SCNu32 ".part%n", &w.point, &w.part, &end) == 2 && end > 0) {
+        return w.point > s->newest && s->state == STORE_RECEIVING;
+    }
+    if (sscanf(name, "memory.%" SCNu64, &w.point) == 1) {
+        return w.point == s->wish;
+    }
+    return true;
+}
+
+void store_sweep(struct store *s)
+{
+    AUTO_CLOSEDIR DIR *d = opendir(s->folder);
+    const struct dirent *f;
+    char path[STORE_PATH];
+
+    while (d != NULL && (f = readdir(d)) != NULL) {
+        if (!is_needed(s, f->d_name)) {
+            store_path(s, path, "%s", f->d_name);
+            (void)unlink(path); /* else the next sweep does */
+        }
+    }
+}
+
+/* ---- layers ---- */
+
+#define DOC_MAX (32u << 20)
+
+void layer_free(struct layer *l)
+{
+    if (l != NULL) {
+        free(l->xml);
+        free(l);
+    }
+}
+
+const struct layer_disk *layer_find(const struct layer *l, const char *disk)
+{
+    for (unsigned i = 0; l != NULL && i < l->disks; i++) {
+        if (strcmp(l->disk[i].name, disk) == 0) {
+            return &l->disk[i];
+        }
+    }
+    return NULL;
+}
+
+void store_drop_layer(struct store *s, unsigned i)
+{
+    struct store_has *h = s->has;
+
+    layer_free(h->layer[i]);
+    h->layers--;
+    memmove(h->layer + i, h->layer + i + 1, (h->layers - i) * sizeof(struct layer *));
+    h->layer[h->layers] = NULL;
+}
+
+/* ---- reading replica.json (docs/formats.md has its members) ---- */
+
+static uint64_t number(struct json_object *o, const char *name)
+{
+    struct json_object *v = get_json(o, name);
+
+    return json_object_is_type(v, json_type_int) ? json_object_get_uint64(v) : 0;
+}
+
+static struct json_object *list(struct json_object *o, const char *name, size_t *n)
+{
+    struct json_object *v = get_json(o, name);
+
+    *n = list_length(v);
+    return v;
+}
+
+static bool read_disks(struct layer *l, struct json_object *o)
+{
+    size_t n;
+    struct json_object *all = list(o, "disks", &n);
+
+    if (n > DELTA_DISKS_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        struct json_object *d = json_object_array_get_idx(all, i);
+        struct layer_disk *to = &l->disk[l->disks++];
+        const char *name = message_text(d, "name");
+
+        if (*name == '\0' || strchr(name, '/') != NULL || strlen(name) >= sizeof to->name) {
+            return false;
+        }
+        memcpy(to->name, name, strlen(name) + 1);
+        to->size = number(d, "size");
+        to->image = (uint32_t)number(d, "image");
+        to->below = get_bool(d, "below");
+    }
+    return true;
+}
+
+static struct layer *read_layer(struct json_object *o)
+{
+    struct layer *l = calloc(1, sizeof *l);
+    const char *xml = message_text(o, "xml");
+
+    if (l == NULL) {
+        return NULL;
+    }
+    l->at = (struct store_point){.point = number(o, "point"),
+                                 .time_ms = (int64_t)number(o, "time_ms"),
+                                 .quiesced = get_bool(o, "quiesced"),
+                                 .kept = get_bool(o, "kept")};
+    l->coming = number(o, "coming");
+    l->parts = (uint32_t)number(o, "parts");
+    l->xml = *xml ? strdup(xml) : NULL;
+    if (!read_disks(l, o) || (*xml && l->xml == NULL)) {
+        layer_free(l);
+        return NULL;
+    }
+    return l;
+}
+
+static bool read_tests(struct store_has *h, struct json_object *doc, unsigned *tests)
+{
+    size_t n;
+    struct json_object *all = list(doc, "tests", &n);
+
+    for (size_t i = 0; i < n && n <= STORE_TESTS_MAX; i++) {
+        struct json_object *t = json_object_array_get_idx(all, i);
+        const char *folder = message_text(t, "folder");
+
+        if (strlen(folder) >= STORE_PATH) {
+            return false;
+        }
+        memcpy(h->test[i].folder, folder, strlen(folder) + 1);
+        h->test[i].point = number(t, "point");
+        *tests = (unsigned)i + 1;
+    }
+    return n <= STORE_TESTS_MAX;
+}
+
+static void read_switch(struct store *s, struct json_object *doc)
+{
+    const char *wanted = message_text(doc, "wanted");
+
+    s->wanted = strcmp(wanted, "given") == 0 ? WANTED_GIVEN : *wanted != '\0' ? WANTED : WANTED_NOT;
+    s->wish = number(doc, "wish");
+    s->ran = get_bool(doc, "ran");
+    s->still_ms = (int64_t)number(doc, "still_ms");
+    (void)snprintf(s->memory, sizeof s->memory, "%s", message_text(doc, "memory"));
+    (void)snprintf(s->terms.priority, sizeof s->terms.priority, "%s", message_text(doc, "priority"));
+    s->terms.every_ms = (uint32_t)number(doc, "every_ms");
+    s->terms.limit = number(doc, "limit");
+}
+
+static bool read_all(struct store *s, struct json_object *doc)
+{
+    struct json_object *own = get_json(doc, "own");
+    struct store_has *h = s->has;
+    size_t n;
+    struct json_object *layers = list(doc, "layers", &n);
+
+    if (n > STORE_LAYERS_MAX || number(doc, "version") == 0) {
+        return false;
+    }
+    s->state = strcmp(message_text(doc, "state"), "taken-over") == 0 ? STORE_TAKEN_OVER : STORE_RECEIVING;
+    s->keep = (uint32_t)number(doc, "keep");
+    read_switch(s, doc);
+    h->image = (uint32_t)number(doc, "image");
+    for (size_t i = 0; i < n; i++) {
+        h->layer[i] = read_layer(json_object_array_get_idx(layers, i));
+        if (h->layer[i] == NULL) {
+            return false;
+        }
+        h->layers++;
+    }
+    h->own = own != NULL ? read_layer(own) : NULL;
+    return (own == NULL) == (h->own == NULL) && read_tests(h, doc, &s->tests);
+}
+
+/* RC_NOT_FOUND: there is none */
+static int store_load(struct store *s, struct err *e)
+{
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    AUTO_JSON struct json_object *doc = NULL;
+    char path[STORE_PATH];
+    int rc;
+
+    store_path(s, path, "replica.json");
+    rc = files_read(path, DOC_MAX, &b, e);
+    if (rc == RC_OK) {
+        doc = json_tokener_parse((const char *)b.data);
+        if (number(doc, "version") > STORE_VERSION) {
+            rc =
+                err_set(e, RC_REFUSED, "'%s' has format version %" PRIu64 ", which requires a newer clusterd",
+                        path, number(doc, "version"));
+        } else if (!read_all(s, doc)) {
+            rc = err_set(e, RC_CORRUPT, "'%s' is damaged", path);
+            err_hint(e, "move the replica's directory to another location; replication then restarts with a "
+                        "full copy");
+        }
+    }
+    return rc;
+}
+
+void store_read_again(struct store *s)
+{
+    struct store_has *h = s->has;
+
+    while (h->layers > 0) {
+        store_drop_layer(s, h->layers - 1);
+    }
+    layer_free(h->own);
+    h->own = NULL;
+    h->lost = store_load(s, NULL) != RC_OK;
+    store_count(s);
+}
+
+/* ---- writing replica.json ---- */
+
+static void put_number(struct json_object *o, const char *name, uint64_t n)
+{
+    put_json(o, name, json_object_new_uint64(n));
+}
+
+static void put_yes(struct json_object *o, const char *name, bool is)
+{
+    if (is) {
+        put_bool(o, name, true);
+    }
+}
+
+static struct json_object *write_layer(const struct layer *l)
+{
+    struct json_object *o = json_object_new_object(), *disks = json_object_new_array();
+
+    put_number(o, "point", l->at.point);
+    put_number(o, "time_ms", (uint64_t)l->at.time_ms);
+    put_yes(o, "quiesced", l->at.quiesced);
+    put_yes(o, "kept", l->at.kept);
+    if (l->coming != 0) {
+        put_number(o, "coming", l->coming);
+        put_number(o, "parts", l->parts);
+    }
+    for (unsigned i = 0; i < l->disks; i++) {
+        struct json_object *d = json_object_new_object();
+
+        put_text(d, "name", l->disk[i].name);
+        put_number(d, "size", l->disk[i].size);
+        put_number(d, "image", l->disk[i].image);
+        put_yes(d, "below", l->disk[i].below);
+        append_json(disks, d);
+    }
+    put_json(o, "disks", disks);
+    if (l->xml != NULL) {
+        put_text(o, "xml", l->xml);
+    }
+    return o;
+}
+
+static void write_switch(const struct store *s, struct json_object *doc)
+{
+    if (s->wanted != WANTED_NOT) {
+        put_text(doc, "wanted", s->wanted == WANTED_GIVEN ? "given" : "yes");
+    }
+    put_number(doc, "wish", s->wish);
+    put_yes(doc, "ran", s->ran);
+    if (s->memory[0] != '\0') {
+        put_number(doc, "still_ms", (uint64_t)s->still_ms);
+        put_text(doc, "memory", s->memory);
+    }
+    put_text(doc, "priority", s->terms.priority);
+    put_number(doc, "every_ms", s->terms.every_ms);
+    put_number(doc, "limit", s->terms.limit);
+}
+
+static struct json_object *write_all(const struct store *s)
+{
+    const struct store_has *h = s->has;
+    struct json_object *doc = json_object_new_object(), *layers = json_object_new_array(),
+                       *tests = json_object_new_array();
+
+    put_number(doc, "version", STORE_VERSION);
+    put_text(doc, "state", s->state == STORE_TAKEN_OVER ? "taken-over" : "receiving");
+    put_number(doc, "keep", s->keep);
+    write_switch(s, doc);
+    put_number(doc, "image", h->image);
+    for (unsigned i = 0; i < h->layers; i++) {
+        append_json(layers, write_layer(h->layer[i]));
+    }
+    put_json(doc, "layers", layers);
+    if (h->own != NULL) {
+        put_json(doc, "own", write_layer(h->own));
+    }
+    for (unsigned i = 0; i < s->tests; i++) {
+        struct json_object *t = json_object_new_object();
+
+        put_text(t, "folder", h->test[i].folder);
+        put_number(t, "point", h->test[i].point);
+        append_json(tests, t);
+    }
+    put_json(doc, "tests", tests);
+    return doc;
+}
+
+int store_save(struct store *s, struct err *e)
+{
+    AUTO_JSON struct json_object *doc = write_all(s);
+    const char *text_of = json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY);
+    char path[STORE_PATH];
+
+    store_path(s, path, "replica.json");
+    return text_of != NULL ? files_replace(path, text_of, strlen(text_of), 0600, e)
+                           : err_set(e, RC_NO_MEMORY, "out of memory");
+}
+
+/* ---- opening ---- */
+
+/* …/SITE/NAME-UUID */
+static int place(struct store *s, const char *folder, struct err *e)
+{
+    const char *name = strrchr(folder, '/'), *site = name;
+    size_t len = name != NULL ? strlen(name + 1) : 0;
+
+    memset(s, 0, sizeof *s);
+    s->lock = -1;
+    while (site != NULL && site > folder && site[-1] != '/') {
+        site--;
+    }
+    if (folder[0] != '/' || len < UUID_LENGTH + 2 || name[len - UUID_LENGTH] != '-' || site == folder ||
+        strlen(folder) >= sizeof s->folder - 256 ||
+        snprintf(s->name, sizeof s->name, "%.*s", (int)(len - UUID_LENGTH - 1), name + 1) >=
+            (int)sizeof s->name ||
+        !name_valid(s->name)) {
+        return err_set(e, RC_BAD_INPUT,
+                       "'%.200s' is not a replica directory: the path must end with SITE/NAME-UUID", folder);
+    }
+    if (snprintf(s->site, sizeof s->site, "%.*s", (int)(name - site), site) >= (int)sizeof s->site ||
+        !name_valid(s->site)) {
+        s->site[0] = '\0'; /* of a backup: any folder */
+    }
+    memcpy(s->folder, folder, strlen(folder) + 1);
+    memcpy(s->uuid, name + 1 + len - UUID_LENGTH, UUID_LENGTH + 1);
+    s->has = calloc(1, sizeof *s->has);
+    return s->has != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
+}
+
+static int read_folder(struct store *s, struct err *e)
+{
+    int rc = store_load(s, e);
+
+    rc = rc == RC_OK ? list_waiting(s, e) : rc;
+    if (rc == RC_OK) {
+        store_count(s);
+    }
+    return rc;
+}
+
+/*
+ * The programs that work on images have the lock as well. So whoever comes after a process that was killed
+ * finds it free only once they have ended.
+ */
+static int take_lock(struct store *s, struct err *e)
+{
+    int fd = lock_take(s->folder, "store", BUSY_MS, e);
+
+    if (fd >= 0) {
+        s->lock = fd;
+        (void)fcntl(fd, F_SETFD, 0); /* qemu-nbd */
+        program_hold(fd);            /* qemu-img */
+    }
+    return fd >= 0 ? RC_OK : fd;
+}
+
+int store_open(struct store *s, const char *folder, bool make, struct err *e)
+{
+    char there[STORE_PATH];
+    int rc = place(s, folder, e);
+
+    if (rc == RC_OK && store_follow(folder, there)) {
+        store_close(s);
+        return store_open(s, there, make, e);
+    }
+
+    if (rc == RC_OK && !make && access(folder, F_OK) < 0) {
+        rc = err_set(e, RC_NOT_FOUND, "no replica of VM '%s' from site '%s' was found", s->name, s->site);
+    }
+    rc = rc == RC_OK ? files_mkdirs(folder, STORE_FOLDER_MODE, e) : rc;
+    rc = rc == RC_OK ? take_lock(s, e) : rc;
+    if (rc == RC_OK && store_follow(folder, there)) { /* it has moved while we waited */
+        store_close(s);
+        return store_open(s, there, make, e);
+    }
+    rc = rc == RC_OK ? read_folder(s, e) : rc;
+    if (rc == RC_NOT_FOUND && make) {
+        rc = store_save(s, e);
+        rc = rc == RC_OK ? files_sync_folder(folder, e) : rc;
+    }
+    if (rc != RC_OK) {
+        store_close(s);
+    }
+    return rc;
+}
+
+int store_look(struct store *s, const char *folder, struct err *e)
+{
+    char there[STORE_PATH];
+    int rc = place(s, store_follow(folder, there) ? there : folder, e);
+
+    rc = rc == RC_OK ? read_folder(s, e) : rc;
+    if (rc != RC_OK) {
+        store_close(s);
+    }
+    return rc;
+}
+
+void store_close(struct store *s)
+{
+    for (unsigned i = 0; s->has != NULL && i < s->has->layers; i++) {
+        layer_free(s->has->layer[i]);
+    }
+    if (s->has != NULL) {
+        layer_free(s->has->own);
+    }
+    free(s->has);
+    s->has = NULL;
+    if (s->lock >= 0) {
+        program_hold(-1);
+        (void)close(s->lock);
+    }
+    s->lock = -1;
+}
+
+/* ---- the folder of a replica ---- */
+
+/* The entry of a site's folder that ends with the UUID. */
+static bool find_entry(const char *folder, const char *uuid, char out[256])
+{
+    AUTO_CLOSEDIR DIR *d = opendir(folder);
+    const struct dirent *f;
+    bool found = false;
+
+    while (d != NULL && !found && (f = readdir(d)) != NULL) {
+        size_t len = strlen(f->d_name), end = strlen(uuid);
+
+        found = len > end && strcmp(f->d_name + len - end, uuid) == 0;
+        if (found) {
+            (void)snprintf(out, 256, "%s", f->d_name);
+        }
+    }
+    return found;
+}
+
+int folder_in(const char *above, const char *name, const char *uuid, char out[4096], struct err *e)
+{
+    char last[256];
+
+    if (strlen(above) > 3800) {
+        return err_set(e, RC_BAD_INPUT, "directory path '%.200s…' is too long", above);
+    }
+    if (!find_entry(above, uuid, last)) {
+        (void)snprintf(last, sizeof last, "%s-%s", name, uuid);
+    }
+    (void)snprintf(out, 4096, "%s/%s", above, last);
+    return RC_OK;
+}
+
+int folder_find(const char *volume, const char *site, const char *name, const char *uuid, char out[4096],
+                struct err *e)
+{
+    char folder[3800];
+
+    if (volume[0] == '\0') {
+        return err_set(e, RC_REFUSED, "no volume is configured for replicas from site '%s'", site);
+    }
+    if (!volume_is_mounted(volume)) {
+        return err_set(e, RC_IO, "the volume for replicas is not mounted at '%.200s'", volume);
+    }
+    if (snprintf(folder, sizeof folder, "%s/replicas/%s", volume, site) >= (int)sizeof folder) {
+        return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume);
+    }
+    return folder_in(folder, name, uuid, out, e);
+}

@@ -1,0 +1,486 @@
+/*
+ * store_apply.c - from deltas into images, many at a time.
+ *
+ * Nothing is lost if this ends anywhere: deltas go only after replica.json says that the images have them,
+ * and to write one again does no harm. Until then the uppermost layer is not read by anybody.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "replica/delta/disk.h"
+#include "replica/store/store_impl.h"
+
+struct writing {
+    struct store *s;
+    struct layer *on;
+    struct disk
+        *disk[DELTA_DISKS_MAX]; /* of that layer, in its order; opened when there is something to write */
+};
+
+static int close_disks(struct writing *w, struct err *e)
+{
+    int rc = RC_OK;
+
+    for (unsigned i = 0; i < DELTA_DISKS_MAX; i++) {
+        int one = disk_close(w->disk[i], rc == RC_OK ? e : NULL);
+
+        rc = rc == RC_OK ? one : rc;
+        w->disk[i] = NULL;
+    }
+    return rc;
+}
+
+/* ---- the layer that a delta goes to ---- */
+
+/* What lies below another image is not written. */
+static bool is_closed(const struct store *s, const struct layer *l)
+{
+    for (unsigned i = 0; i < s->tests; i++) {
+        if (s->has->test[i].point == l->at.point) {
+            return true;
+        }
+    }
+    return l->at.kept;
+}
+
+static int add_layer(struct writing *w, struct err *e)
+{
+    struct store_has *h = w->s->has;
+    struct layer *l;
+
+    if (h->layers >= STORE_LAYERS_MAX) {
+        return err_set(
+            e, RC_NO_MEMORY,
+            "cannot add a recovery point: the replica already has the maximum number of recovery points");
+    }
+    l = calloc(1, sizeof *l);
+    if (l == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    h->layer[h->layers++] = l;
+    w->on = l;
+    return RC_OK;
+}
+
+/* The parts of a point that was given up. */
+static int drop_unfinished(struct writing *w, struct err *e)
+{
+    int rc = close_disks(w, e);
+
+    if (store_unfinished(w->s) != NULL) {
+        store_drop_layer(w->s, w->s->has->layers - 1);
+    }
+    w->on = NULL;
+    return rc;
+}
+
+static int choose_layer(struct writing *w, const struct delta_head *d, struct err *e)
+{
+    struct layer *unfinished = store_unfinished(w->s), *newest;
+    int rc;
+
+    if (unfinished != NULL && (d->part > 0 || (d->base != 0 && d->base == unfinished->coming))) {
+        w->on = unfinished;
+        return RC_OK;
+    }
+    rc = unfinished != NULL ? drop_unfinished(w, e) : RC_OK;
+    newest = store_layer(w->s, 0);
+    if (rc != RC_OK || (newest != NULL && d->base != 0 && d->last && !is_closed(w->s, newest))) {
+        w->on = newest;
+        return rc;
+    }
+    rc = close_disks(w, e);
+    return rc == RC_OK ? add_layer(w, e) : rc;
+}
+
+/* ---- its disks ---- */
+
+static bool has_disks(const struct layer *l, const struct delta_head *d)
+{
+    bool same = l->disks == d->disks;
+
+    for (unsigned i = 0; same && i < d->disks; i++) {
+        same = strcmp(l->disk[i].name, d->disk[i].name) == 0 && l->disk[i].size == d->disk[i].size;
+    }
+    return same;
+}
+
+/* A disk that the layer has keeps its image; another one gets an empty image, upon the one below if that
+ * layer has the disk. */
+static int fit_disk(const struct store *s, const struct layer *l, const struct layer *below,
+                    const struct delta_disk *d, struct layer_disk *to, struct err *e)
+{
+    const struct layer_disk *own = layer_find(l, d->name), *under = layer_find(below, d->name);
+    char path[STORE_PATH], base[64];
+
+    if (own != NULL) {
+        *to = *own;
+        to->size = d->size;
+        store_image(s, to, path);
+        return own->size == d->size ? RC_OK : image_resize(path, d->size, e);
+    }
+    *to = (struct layer_disk){.size = d->size, .image = s->has->image++, .below = under != NULL};
+    memcpy(to->name, d->name, sizeof to->name);
+    store_image(s, to, path);
+    if (under != NULL) { /* without its folder, which may move */
+        (void)snprintf(base, sizeof base, "%s.%" PRIu32 ".qcow2", under->name, under->image);
+    }
+    return image_make(path, d->size, under != NULL ? base : NULL, e);
+}
+
+static int fit_disks(struct writing *w, const struct delta_head *d, struct err *e)
+{
+    struct store_has *h = w->s->has;
+    struct layer_disk disk[DELTA_DISKS_MAX];
+    bool is_new = w->on->disks == 0 && d->base != 0 && h->layers > 1;
+    const struct layer *below = is_new ? h->layer[h->layers - 2] : NULL;
+    int rc;
+
+    if (has_disks(w->on, d)) {
+        return RC_OK;
+    }
+    rc = close_disks(w, e);
+    for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
+        rc = fit_disk(w->s, w->on, below, &d->disk[i], &disk[i], e);
+    }
+    if (rc == RC_OK) {
+        memcpy(w->on->disk, disk, d->disks * sizeof *disk);
+        w->on->disks = d->disks;
+    }
+    return rc;
+}
+
+/* ---- its blocks ---- */
+
+static int write_extent(struct writing *w, const struct delta_extent *x, struct err *e)
+{
+    struct disk **d = &w->disk[x->disk];
+    char path[STORE_PATH];
+    int rc = RC_OK;
+
+    if (*d == NULL) {
+        store_image(w->s, &w->on->disk[x->disk], path);
+        rc = disk_open(d, path, true, e);
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    return x->zero ? disk_zero(*d, x->offset, x->len, e) : disk_write(*d, x->offset, x->data, x->len, e);
+}
+
+/* The layer is at this point, or has one more part of it. */
+static int note(struct store *s, struct layer *l, const struct delta_head *d, struct err *e)
+{
+    const char *xml = store_xml_at(s, l);
+    const struct layer *before = NULL;
+
+    for (unsigned i = 0; i < s->has->layers; i++) {
+        before = s->has->layer[i]->at.kept ? s->has->layer[i] : before;
+    }
+    if (d->xml[0] != '\0' && (xml == NULL || strcmp(xml, d->xml) != 0)) {
+        free(l->xml);
+        l->xml = strdup(d->xml);
+        if (l->xml == NULL) {
+            return err_set(e, RC_NO_MEMORY, "out of memory");
+        }
+    }
+    l->coming = d->last ? 0 : d->point;
+    l->parts = d->last ? 0 : d->part + 1;
+    if (d->last) {
+        l->at = (struct store_point){d->point, d->time_ms, d->quiesced, false};
+        l->at.kept =
+            s->keep > 0 && (before == NULL || s->each || store_keeps(before->at.time_ms, d->time_ms));
+    }
+    return RC_OK;
+}
+
+static int write_delta(struct writing *w, int fd, struct err *e)
+{
+    static struct delta_head head;
+    AUTO_DELTA struct delta_reader *r = NULL;
+    struct delta_extent x;
+    int rc = delta_open(&r, fd, &head, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = choose_layer(w, &head, e);
+    rc = rc == RC_OK ? fit_disks(w, &head, e) : rc;
+    while (rc == RC_OK && (rc = delta_next(r, &x, e)) > 0) {
+        rc = write_extent(w, &x, e);
+    }
+    return rc == RC_OK ? note(w->s, w->on, &head, e) : rc;
+}
+
+/* ---- all that wait ---- */
+
+static void name_delta(const struct store *s, const struct waiting *w, char path[STORE_PATH])
+{
+    store_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
+}
+
+static int write_waiting(struct writing *w, const struct waiting *one, struct err *e)
+{
+    char path[STORE_PATH];
+    int rc;
+    AUTO_CLOSE int fd = -1;
+
+    name_delta(w->s, one, path);
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0) {
+        return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
+    }
+    rc = write_delta(w, fd, e);
+    if (rc != RC_OK) {
+        err_wrap(e, "cannot apply the disk changes in '%s' to the replica", path);
+    }
+    return rc;
+}
+
+int store_flush(struct store *s, struct err *e)
+{
+    struct store_has *h = s->has;
+    struct writing w = {.s = s};
+    uint64_t bytes = 0;
+    int rc, closed;
+
+    if (h->waitings == 0) {
+        return RC_OK;
+    }
+    for (unsigned i = 0; i < h->waitings; i++) {
+        bytes += h->waiting[i].bytes;
+    }
+    rc = store_volume_room(s, bytes, e); /* the share was judged when it came */
+    for (unsigned i = 0; i < h->waitings && rc == RC_OK; i++) {
+        rc = write_waiting(&w, &h->waiting[i], e);
+    }
+    closed = close_disks(&w, rc == RC_OK ? e : NULL);
+    rc = rc == RC_OK ? closed : rc;
+    rc = rc == RC_OK ? store_save(s, e) : rc;
+    if (rc != RC_OK) {
+        store_read_again(s);
+        return rc;
+    }
+    h->waitings = 0;
+    store_count(s);
+    store_sweep(s);
+    return RC_OK;
+}
+
+/* ---- expired recovery points ---- */
+
+/*
+ * Recovery points that are to go.
+ *
+ * A layer whose point nobody needs is merged with the one above: that one's blocks are written into the lower
+ * images, which have the larger part. The upper images hide the lower ones meanwhile, so every point that
+ * counts can be read at any moment, and each step may be repeated.
+ */
+
+static unsigned kept(const struct store *s)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < s->has->layers; i++) {
+        n += s->has->layer[i]->at.kept;
+    }
+    return n;
+}
+
+/* The lowest layer that nothing for a test lies on. */
+static unsigned above_tests(const struct store *s)
+{
+    for (unsigned i = s->has->layers; i > 0; i--) {
+        for (unsigned k = 0; k < s->tests; k++) {
+            if (s->has->test[k].point == s->has->layer[i - 1]->at.point) {
+                return i;
+            }
+        }
+    }
+    return 0;
+}
+
+/* Of layers that can go, the lowest; `layers`: none can. */
+static unsigned next_to_go(const struct store *s)
+{
+    const struct store_has *h = s->has;
+
+    for (unsigned i = above_tests(s); i + 1 < h->layers; i++) {
+        if (!h->layer[i]->at.kept && h->layer[i + 1]->at.point != 0) {
+            return i;
+        }
+    }
+    return h->layers;
+}
+
+static int merge_disk(const struct store *s, const struct layer_disk *upper, const struct layer_disk *lower,
+                      const struct layer_disk *above, struct err *e)
+{
+    char path[STORE_PATH], name[64];
+    int rc;
+
+    store_image(s, upper, path);
+    rc = image_merge(path, e);
+    store_image(s, lower, path);
+    if (rc == RC_OK && upper->size < lower->size) { /* else it is as large by now */
+        rc = image_resize(path, upper->size, e);
+    }
+    if (rc == RC_OK && above != NULL && above->below) {
+        store_image(s, above, path);
+        (void)snprintf(name, sizeof name, "%s.%u.qcow2", lower->name, lower->image);
+        rc = image_put_on(path, name, e);
+    }
+    return rc;
+}
+
+static int merge(struct store *s, unsigned i, struct err *e)
+{
+    struct layer *lower = s->has->layer[i], *upper = s->has->layer[i + 1];
+    const struct layer *above = i + 2 < s->has->layers ? s->has->layer[i + 2] : NULL;
+    int rc = RC_OK;
+
+    for (unsigned d = 0; d < upper->disks && rc == RC_OK; d++) {
+        struct layer_disk *k = &upper->disk[d];
+
+        rc = k->below ? merge_disk(s, k, layer_find(lower, k->name), layer_find(above, k->name), e) : RC_OK;
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    for (unsigned d = 0; d < upper->disks; d++) {
+        struct layer_disk *k = &upper->disk[d];
+
+        if (k->below) {
+            k->image = layer_find(lower, k->name)->image;
+            k->below = layer_find(lower, k->name)->below;
+        }
+    }
+    if (upper->xml == NULL) {
+        upper->xml = lower->xml;
+        lower->xml = NULL;
+    }
+    store_drop_layer(s, i);
+    return store_save(s, e);
+}
+
+/* The oldest go first. They are gone for everybody before their images change. */
+static int let_go(struct store *s, struct err *e)
+{
+    unsigned n = kept(s), keep = s->keep < STORE_KEEP_MAX ? s->keep : STORE_KEEP_MAX;
+
+    if (n <= keep) {
+        return RC_OK;
+    }
+    for (unsigned i = 0; n > keep; i++) {
+        n -= s->has->layer[i]->at.kept;
+        s->has->layer[i]->at.kept = false;
+    }
+    return store_save(s, e);
+}
+
+/* Drops recovery points beyond `keep`, and what no test needs any more. */
+static int store_thin(struct store *s, struct err *e)
+{
+    int rc = let_go(s, e);
+
+    for (unsigned i; rc == RC_OK && (i = next_to_go(s)) < s->has->layers;) {
+        rc = merge(s, i, e);
+    }
+    if (rc != RC_OK) {
+        store_read_again(s);
+        return rc;
+    }
+    store_count(s);
+    store_sweep(s);
+    return RC_OK;
+}
+
+/* ---- checksums ---- */
+
+/* What a disk has, in checksums: a source that cannot know what has changed compares them. */
+
+struct block_sum block_sum(const void *data, size_t len)
+{
+    const char *p = data;
+    XXH128_hash_t h;
+
+    if (len == 0 || (p[0] == 0 && memcmp(p, p + 1, len - 1) == 0)) {
+        return (struct block_sum){0, 0};
+    }
+    h = XXH3_128bits(data, len);
+    return (struct block_sum){h.low64, h.high64};
+}
+
+static int sum_block(struct disk *d, uint64_t offset, char *data, struct block_sum *sum, struct err *e)
+{
+    uint64_t left = disk_size(d) - offset, zeros;
+    uint32_t len = left < DELTA_BLOCK ? (uint32_t)left : DELTA_BLOCK;
+    bool zero;
+    int rc = disk_extent(d, offset, &zeros, &zero, e);
+
+    *sum = (struct block_sum){0, 0};
+    if (rc != RC_OK || (zero && zeros >= len)) {
+        return rc;
+    }
+    rc = disk_read(d, offset, data, len, e);
+    *sum = rc == RC_OK ? block_sum(data, len) : *sum;
+    return rc;
+}
+
+static int sum_blocks(struct disk *d, uint64_t first, size_t n, struct block_sum *out, struct err *e)
+{
+    char *data = malloc(DELTA_BLOCK);
+    int rc = RC_OK;
+
+    if (data == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    for (size_t i = 0; i < n && rc == RC_OK && first + i < disk_size(d) / DELTA_BLOCK + 1; i++) {
+        uint64_t at = (first + i) * DELTA_BLOCK;
+
+        rc = at < disk_size(d) ? sum_block(d, at, data, &out[i], e) : RC_OK;
+    }
+    free(data);
+    return rc;
+}
+
+int store_sums(struct store *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
+               struct err *e)
+{
+    int rc = store_writable(s, e);
+    const struct layer_disk *k;
+    char path[STORE_PATH];
+    struct disk *d;
+
+    memset(out, 0, n * sizeof *out);
+    rc = rc == RC_OK ? store_flush(s, e) : rc;
+    k = s->has->layers > 0 ? layer_find(s->has->layer[s->has->layers - 1], disk) : NULL;
+    if (rc != RC_OK || k == NULL) {
+        return rc;
+    }
+    store_image(s, k, path);
+    rc = disk_open(&d, path, false, e);
+    if (rc == RC_OK) {
+        rc = sum_blocks(d, first, n, out, e);
+        (void)disk_close(d, NULL);
+    }
+    return rc;
+}
+
+/* ---- applying and expiring ---- */
+
+int store_apply(struct store *s, struct err *e)
+{
+    int rc = store_writable(s, e);
+
+    rc = rc == RC_OK ? store_flush(s, e) : rc;
+    return rc == RC_OK ? store_thin(s, e) : rc;
+}

@@ -1,0 +1,626 @@
+/*
+ * store_copy.c - copies of a replica's images: for a test (H3) or a failover (H2), from a seed, and on
+ * another volume.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/program.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "disk/image.h"
+#include "replica/delta/disk.h"
+#include "replica/store/store_impl.h"
+#include "volume/imagelock.h"
+#include "volume/volume.h"
+
+/* ---- images for a VM ---- */
+
+/* Images that a VM writes: for a test (H3), or for good (H2). The points below stay. */
+
+static int find_point(const struct store *s, uint64_t point, struct layer **l, struct err *e)
+{
+    char have[300] = "";
+    size_t n = 0;
+
+    *l = store_layer(s, point);
+    if (*l != NULL && (point == 0 || (*l)->at.kept || point == s->newest)) {
+        return RC_OK;
+    }
+    if (s->points == 0) {
+        return err_set(e, RC_NOT_FOUND, "the replica of VM '%s' has no complete recovery point yet", s->name);
+    }
+    for (unsigned i = s->points; i-- > 0 && n < sizeof have - 24;) {
+        n += (size_t)snprintf(have + n, sizeof have - n, " %" PRIu64, s->point[i].point);
+    }
+    (void)err_set(e, RC_NOT_FOUND, "the replica of VM '%s' has no recovery point %" PRIu64, s->name, point);
+    err_hint(e, "available recovery points:%.200s", have);
+    return RC_NOT_FOUND;
+}
+
+int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks, const char **xml,
+                 struct err *e)
+{
+    struct layer *l = s->has->own;
+    int rc = RC_OK;
+
+    if (l == NULL && s->lock < 0 && s->has->waitings > 0) {
+        return err_set(e, RC_REFUSED,
+                       "the replica is open read-only, so the disk changes that were last received cannot be "
+                       "applied to it");
+    }
+    if (l == NULL) {
+        rc = store_flush(s, e);
+        rc = rc == RC_OK ? find_point(s, point, &l, e) : rc;
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    for (unsigned i = 0; i < l->disks; i++) {
+        to[i].name = l->disk[i].name;
+        store_image(s, &l->disk[i], to[i].path);
+    }
+    *disks = l->disks;
+    *xml = l == s->has->own ? l->xml : store_xml_at(s, l);
+    return *xml != NULL ? RC_OK : err_set(e, RC_NOT_FOUND, "the recovery point contains no VM definition");
+}
+
+/* ---- copies for a test ---- */
+
+static void test_image(const char *folder, const char *disk, char path[STORE_PATH])
+{
+    (void)snprintf(path, STORE_PATH, "%s/%s.qcow2", folder, disk);
+}
+
+static int make_copies(const struct store *s, const struct layer *l, const char *folder, char **xml,
+                       struct err *e)
+{
+    struct placed_disk *to = calloc(DELTA_DISKS_MAX, sizeof *to);
+    const char *from = store_xml_at(s, l);
+    char below[STORE_PATH];
+    int rc;
+
+    if (to == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    rc = files_mkdirs(folder, STORE_FOLDER_MODE, e);
+    for (unsigned i = 0; i < l->disks && rc == RC_OK; i++) {
+        to[i].name = l->disk[i].name;
+        test_image(folder, to[i].name, to[i].path);
+        store_image(s, &l->disk[i], below);
+        rc = image_make(to[i].path, l->disk[i].size, below, e);
+    }
+    rc = rc == RC_OK ? store_definition(from, to, l->disks, xml, e) : rc;
+    free(to);
+    return rc;
+}
+
+static int find_test(const struct store *s, const char *folder)
+{
+    for (unsigned i = 0; i < s->tests; i++) {
+        if (strcmp(s->has->test[i].folder, folder) == 0) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+int store_test(struct store *s, uint64_t point, const char *folder, char **xml, struct err *e)
+{
+    struct test_copy *t = &s->has->test[s->tests];
+    int rc = store_writable(s, e);
+    struct layer *l = NULL;
+
+    rc = rc == RC_OK ? store_flush(s, e) : rc;
+    rc = rc == RC_OK ? find_point(s, point, &l, e) : rc;
+    if (rc == RC_OK && (folder[0] != '/' || strlen(folder) >= STORE_PATH - 64)) {
+        rc = err_set(e, RC_BAD_INPUT, "'%.200s' is not a valid directory for a test copy", folder);
+    }
+    if (rc == RC_OK && (s->tests == STORE_TESTS_MAX || find_test(s, folder) >= 0)) {
+        rc = err_set(e, RC_REFUSED,
+                     find_test(s, folder) >= 0
+                         ? "a test of this replica is already running"
+                         : "this replica already has the maximum number of test copies running");
+        err_hint(e, "stop the running test first: clusterctl replica test --end %s", s->name);
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    /* From here on what lies below is not changed: said before there is anything above. */
+    t->point = l->at.point;
+    memcpy(t->folder, folder, strlen(folder) + 1);
+    s->tests++;
+    rc = store_save(s, e);
+    rc = rc == RC_OK ? make_copies(s, l, folder, xml, e) : rc;
+    if (rc != RC_OK) {
+        (void)store_test_end(s, folder, NULL);
+    }
+    return rc;
+}
+
+static int remove_copies(const struct layer *l, const char *folder, struct err *e)
+{
+    char path[STORE_PATH];
+
+    for (unsigned i = 0; i < l->disks; i++) {
+        test_image(folder, l->disk[i].name, path);
+        if (imagelock_is_written(path) == 1) {
+            (void)err_set(e, RC_BUSY, "the test VM is still running and has '%s' open for writing", path);
+            err_hint(e, "stop the test VM first");
+            return RC_BUSY;
+        }
+    }
+    for (unsigned i = 0; i < l->disks; i++) {
+        test_image(folder, l->disk[i].name, path);
+        if (unlink(path) < 0 && errno != ENOENT) {
+            return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
+        }
+    }
+    (void)rmdir(folder); /* others may have put something there */
+    return RC_OK;
+}
+
+int store_test_end(struct store *s, const char *folder, struct err *e)
+{
+    int i = find_test(s, folder), rc;
+    struct test_copy *t = s->has->test + (i >= 0 ? i : 0);
+    const struct layer *l = i >= 0 ? store_layer(s, t->point) : NULL;
+
+    if (s->lock < 0) {
+        return store_writable(s, e);
+    }
+    rc = l != NULL ? remove_copies(l, folder, e) : RC_OK;
+    if (rc != RC_OK || i < 0) {
+        return rc;
+    }
+    s->tests--;
+    memmove(t, t + 1, (s->tests - (unsigned)i) * sizeof *t);
+    return store_save(s, e);
+}
+
+/* ---- for good ---- */
+
+static int make_own(struct store *s, const struct layer *l, struct err *e)
+{
+    struct layer *own = calloc(1, sizeof *own);
+    char path[STORE_PATH], below[64];
+    const char *xml = store_xml_at(s, l);
+    int rc = RC_OK;
+
+    if (own == NULL || (xml != NULL && (own->xml = strdup(xml)) == NULL)) {
+        layer_free(own);
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    own->at = l->at;
+    own->disks = l->disks;
+    for (unsigned i = 0; i < l->disks && rc == RC_OK; i++) {
+        own->disk[i] = l->disk[i];
+        own->disk[i].below = true;
+        own->disk[i].image = s->has->image++;
+        store_image(s, &own->disk[i], path);
+        (void)snprintf(below, sizeof below, "%s.%u.qcow2", l->disk[i].name, l->disk[i].image);
+        rc = image_make(path, l->disk[i].size, below, e);
+    }
+    if (rc != RC_OK) {
+        layer_free(own);
+        return rc;
+    }
+    if (store_unfinished(s) != NULL) { /* what has come of a point that nobody will complete */
+        store_drop_layer(s, s->has->layers - 1);
+    }
+    s->has->own = own;
+    s->state = STORE_TAKEN_OVER;
+    s->wanted = WANTED_NOT;
+    return store_save(s, e); /* from here on nothing is received (H2) */
+}
+
+static int own_definition(const struct store *s, char **xml, struct err *e)
+{
+    const struct layer *own = s->has->own;
+    struct placed_disk *to = calloc(DELTA_DISKS_MAX, sizeof *to);
+    int rc;
+
+    if (to == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    for (unsigned i = 0; i < own->disks; i++) {
+        to[i].name = own->disk[i].name;
+        store_image(s, &own->disk[i], to[i].path);
+    }
+    rc = store_definition(own->xml, to, own->disks, xml, e);
+    free(to);
+    return rc;
+}
+
+int store_take_over(struct store *s, uint64_t point, char **xml, struct err *e)
+{
+    struct layer *l = NULL;
+    int rc = s->lock >= 0 && !s->has->lost ? RC_OK : store_writable(s, e);
+
+    if (rc == RC_OK && s->has->own != NULL) {
+        if (point != 0 && point != s->has->own->at.point) {
+            return err_set(e, RC_REFUSED, "VM '%s' was already failed over to recovery point %" PRIu64,
+                           s->name, s->has->own->at.point);
+        }
+        return own_definition(s, xml, e);
+    }
+    rc = rc == RC_OK ? store_flush(s, e) : rc;
+    rc = rc == RC_OK ? find_point(s, point, &l, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = make_own(s, l, e);
+    if (rc != RC_OK) {
+        store_read_again(s);
+        return rc;
+    }
+    store_count(s);
+    store_sweep(s);
+    return own_definition(s, xml, e);
+}
+
+static int check_off(const struct store *s, const struct layer *own, struct err *e)
+{
+    char path[STORE_PATH];
+
+    for (unsigned i = 0; i < own->disks; i++) {
+        store_image(s, &own->disk[i], path);
+        if (imagelock_is_written(path) == 1) {
+            (void)err_set(e, RC_BUSY, "VM '%s' is still running at this site and has '%s' open for writing",
+                          s->name, path);
+            err_hint(e, "stop the VM and remove it from this cluster");
+            return RC_BUSY;
+        }
+    }
+    return RC_OK;
+}
+
+/* A storage migration has deleted the VM's overlays; the recovery point below them is still here. */
+static int replace_missing(const struct store *s, const struct layer *own, struct err *e)
+{
+    const struct layer *l = store_layer(s, own->at.point);
+    char path[STORE_PATH], below[64];
+    int rc = RC_OK;
+
+    for (unsigned i = 0; i < own->disks && rc == RC_OK; i++) {
+        const struct layer_disk *base = layer_find(l, own->disk[i].name);
+
+        store_image(s, &own->disk[i], path);
+        if (base != NULL && access(path, F_OK) < 0 && errno == ENOENT) {
+            (void)snprintf(below, sizeof below, "%s.%u.qcow2", base->name, base->image);
+            rc = image_make(path, own->disk[i].size, below, e);
+        }
+    }
+    return rc;
+}
+
+/* Its images become those of a point that is not whole; the points that were set aside go. */
+int store_receive_again(struct store *s, struct err *e)
+{
+    struct store_has *h = s->has;
+    struct layer *own = h->own;
+    uint64_t highest = 0;
+    int rc;
+
+    if (own == NULL || s->lock < 0 || h->lost) {
+        return store_writable(s, e);
+    }
+    rc = check_off(s, own, e);
+    rc = rc == RC_OK ? replace_missing(s, own, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    for (; h->layers > 0 && h->layer[h->layers - 1]->at.point != own->at.point;
+         store_drop_layer(s, h->layers - 1)) {
+        highest = highest > 0 ? highest : h->layer[h->layers - 1]->at.point;
+    }
+    own->coming = (highest > 0 ? highest : own->at.point) + 1; /* no number is used twice */
+    own->parts = 1;
+    own->at = (struct store_point){.point = 0};
+    h->layer[h->layers++] = own;
+    h->own = NULL;
+    s->state = STORE_RECEIVING;
+    rc = store_save(s, e);
+    if (rc != RC_OK) {
+        store_read_again(s);
+        return rc;
+    }
+    store_count(s);
+    store_sweep(s);
+    return RC_OK;
+}
+
+/* ---- seeding ---- */
+
+/* A disk that was carried here: the first copy compares it, and sends what differs. */
+
+/* What lies below an image, or beside it, may be any file of this host (H3). */
+static int find_format(const char *file, const char **format, struct err *e)
+{
+    struct image_below below;
+    struct qcow2 q;
+
+    *format = qcow2_read(file, &q, NULL) == RC_OK ? "qcow2" : "raw";
+    if (strcmp(*format, "qcow2") == 0 && (image_read(file, *format, &below) != 0 || !below.whole)) {
+        (void)err_set(e, RC_REFUSED, "image '%s' depends on a backing file or an external data file", file);
+        err_hint(e, "on the system that the image came from, merge the files with qemu-img convert -O qcow2");
+        return RC_REFUSED;
+    }
+    return RC_OK;
+}
+
+static int examine_file(const char *file, const char **format, uint64_t *bytes, struct err *e)
+{
+    struct stat st;
+    int rc = find_format(file, format, e);
+
+    if (rc == RC_OK && stat(file, &st) < 0) {
+        rc = err_set(e, RC_NOT_FOUND, "'%s': %s", file, strerror(errno));
+    }
+    *bytes = rc == RC_OK ? (uint64_t)st.st_blocks * 512 : 0;
+    return rc;
+}
+
+static int copy_image(const struct store *s, const char *file, const char *format, const char *path,
+                      struct err *e)
+{
+    uint64_t bytes = 0;
+    bool known = true;
+    int rc = format == NULL ? examine_file(file, &format, &bytes, e)
+                            : image_virtual_size(file, format, &bytes, &known, e);
+
+    if (rc == RC_OK && !known) {
+        rc = err_set(e, RC_FAILED, "qemu-img did not report the size of disk '%s'", file);
+    }
+    rc = rc == RC_OK ? store_room(s, bytes, e) : rc;
+    return rc != RC_OK ? rc
+                       : program_run((const char *const[]){"qemu-img", "convert", "-q", "-f", format, "-O",
+                                                           "qcow2", file, path, NULL},
+                                     e);
+}
+
+/* The layer of a point that is not whole yet; it begins here, if nothing has come. */
+static struct layer *unfinished(const struct store *s)
+{
+    struct layer *l = store_unfinished(s);
+
+    if (l == NULL && (l = calloc(1, sizeof *l)) != NULL) {
+        s->has->layer[s->has->layers++] = l;
+    }
+    return l;
+}
+
+static int put_disk(struct store *s, const char *name, uint32_t image, uint64_t size, struct err *e)
+{
+    struct layer *l = unfinished(s);
+    unsigned i = 0;
+
+    while (l != NULL && i < l->disks && strcmp(l->disk[i].name, name) != 0) {
+        i++;
+    }
+    if (l == NULL) {
+        return err_set(e, RC_NO_MEMORY, "out of memory");
+    }
+    if (i == DELTA_DISKS_MAX) {
+        return err_set(e, RC_NO_MEMORY,
+                       "cannot add a disk: the replica already has the maximum number of disks");
+    }
+    l->disks += i == l->disks;
+    l->disk[i] = (struct layer_disk){.size = size, .image = image};
+    (void)snprintf(l->disk[i].name, sizeof l->disk[i].name, "%s", name);
+    l->coming++; /* what is on its way builds upon something else: it does not fit any more */
+    l->parts = 1;
+    return store_save(s, e);
+}
+
+bool store_has_disk(const struct store *s, const char *disk)
+{
+    return layer_find(store_unfinished(s), disk) != NULL || layer_find(store_layer(s, 0), disk) != NULL;
+}
+
+int store_seed(struct store *s, const char *disk, const char *file, struct err *e)
+{
+    return store_seed_own(s, disk, file, NULL, e);
+}
+
+int store_seed_own(struct store *s, const char *disk, const char *file, const char *format, struct err *e)
+{
+    struct layer_disk to = {.size = 0};
+    char path[STORE_PATH];
+    struct qcow2 q;
+    int rc = store_writable(s, e);
+
+    if (rc == RC_OK && s->newest != 0) {
+        rc = err_set(e, RC_REFUSED,
+                     "the replica of VM '%s' is already complete, so it does not need an initial copy (seed) "
+                     "of the disks",
+                     s->name);
+    }
+    if (rc == RC_OK && (!store_is_disk(disk) || strlen(disk) >= sizeof to.name)) {
+        rc = err_set(e, RC_BAD_INPUT, "'%.40s' is not a valid disk name (for example vda)", disk);
+    }
+    rc = rc == RC_OK ? store_flush(s, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    to.image = s->has->image++;
+    (void)snprintf(to.name, sizeof to.name, "%s", disk);
+    store_image(s, &to, path);
+    rc = copy_image(s, file, format, path, e);
+    rc = rc == RC_OK ? qcow2_read(path, &q, e) : rc;
+    rc = rc == RC_OK ? put_disk(s, disk, to.image, q.size, e) : rc;
+    if (rc != RC_OK) {
+        store_read_again(s);
+    }
+    store_count(s);
+    store_sweep(s);
+    return rc;
+}
+
+/* ---- moving to another volume ---- */
+
+/*
+ * A replica goes to another volume of its site.
+ *
+ * Its folder is copied there. The old one keeps the file `moved`, which names the new one: so the volume that
+ * the site's replicas have goes on leading to all of them. A folder that has it is none of a replica.
+ */
+
+#define MOVED  "moved"
+#define LOCK   "store.lock" /* somebody may wait for it */
+#define WISHES ".wishes"    /* failover_request.h: the line looks on the site's own volume alone */
+
+bool store_follow(const char *folder, char out[STORE_PATH])
+{
+    char path[STORE_PATH + 16];
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    bool moved;
+
+    (void)snprintf(path, sizeof path, "%.*s/" MOVED, STORE_PATH - 1, folder);
+    moved = files_read(path, STORE_PATH - 1, &b, NULL) == RC_OK && b.len > 0 && b.data[0] == '/';
+    (void)snprintf(out, STORE_PATH, "%.*s", moved ? (int)b.len : 0, moved ? (const char *)b.data : "");
+    return moved;
+}
+
+static int lead(const char *from, const char *to, struct err *e)
+{
+    char path[STORE_PATH + 16];
+
+    (void)snprintf(path, sizeof path, "%.*s/" MOVED, STORE_PATH - 1, from);
+    return files_replace(path, to, strlen(to), 0600, e);
+}
+
+/* Who wants the VM says so beside its replica, and is to be heard on the site's own volume. */
+static int share_wishes(const char *home, const char *to, struct err *e)
+{
+    char site[STORE_PATH], there[STORE_PATH + 16], here[STORE_PATH + 16];
+    int rc;
+
+    store_site(home, site);
+    (void)snprintf(there, sizeof there, "%s/" WISHES, site);
+    store_site(to, site);
+    (void)snprintf(here, sizeof here, "%s/" WISHES, site);
+    if (strcmp(there, here) == 0) {
+        return RC_OK;
+    }
+    rc = files_mkdirs(there, 0700, e);
+    if (rc == RC_OK && unlink(here) < 0 && errno != ENOENT) {
+        (void)rmdir(here); /* of a time when the site's replicas were on that volume */
+    }
+    return rc == RC_OK && symlink(there, here) < 0
+               ? err_set(e, RC_IO, "cannot create '%s': %s", here, strerror(errno))
+               : rc;
+}
+
+static int check_move(const struct store *s, const char *volume, const char *to, struct err *e)
+{
+    int rc = store_writable(s, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (!volume_is_mounted(volume)) {
+        return err_set(e, RC_REFUSED, "no directory volume is mounted at '%.200s' on this host", volume);
+    }
+    if (strcmp(s->folder, to) == 0) {
+        return err_set(e, RC_REFUSED, "the replica of VM '%s' is already on the target volume", s->name);
+    }
+    if (s->tests > 0) {
+        (void)err_set(e, RC_REFUSED, "a test copy of VM '%s' is using the replica", s->name);
+        err_hint(
+            e, "stop the test (clusterctl replica test --end %s), or wait for the daily boot test to finish",
+            s->name);
+        return RC_REFUSED;
+    }
+    return s->wanted == WANTED_NOT
+               ? RC_OK
+               : err_set(e, RC_REFUSED, "a planned failover of VM '%s' to this site is in progress (H1)",
+                         s->name);
+}
+
+static int copy_folder(const struct store *s, const char *to, struct err *e)
+{
+    struct store there = *s;
+    char all[STORE_PATH + 8];
+    int rc = files_mkdirs(to, STORE_FOLDER_MODE, e);
+
+    (void)snprintf(there.folder, sizeof there.folder, "%s", to);
+    (void)snprintf(all, sizeof all, "%s/.", s->folder);
+    rc = rc == RC_OK ? lead(to, s->folder, e) : rc; /* until all is there */
+    rc = rc == RC_OK ? store_volume_room(&there, store_folder_bytes(s->folder), e) : rc;
+    rc =
+        rc == RC_OK ? program_run((const char *const[]){"cp", "-a", "--reflink=auto", all, to, NULL}, e) : rc;
+    return rc == RC_OK ? program_run((const char *const[]){"sync", "-f", to, NULL}, e) : rc;
+}
+
+static void clear_folder(const char *folder)
+{
+    AUTO_CLOSEDIR DIR *d = opendir(folder);
+    char path[STORE_PATH + 300];
+    const struct dirent *f;
+
+    while (d != NULL && (f = readdir(d)) != NULL) {
+        if (strcmp(f->d_name, MOVED) != 0 && strcmp(f->d_name, LOCK) != 0) {
+            (void)snprintf(path, sizeof path, "%s/%s", folder, f->d_name);
+            (void)unlink(path);
+        }
+    }
+}
+
+static void drop_folder(const char *to)
+{
+    static const char *const left[] = {LOCK, MOVED};
+    char path[STORE_PATH + 16];
+
+    for (size_t i = 0; i < sizeof left / sizeof left[0]; i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", to, left[i]);
+        (void)unlink(path);
+    }
+    (void)rmdir(to);
+}
+
+int store_move(struct store *s, const char *volume, const char *home, struct err *e)
+{
+    char to[STORE_PATH], path[STORE_PATH + 16];
+    int rc;
+
+    if (snprintf(to, sizeof to, "%s/replicas/%s/%s", volume, s->site, strrchr(s->folder, '/') + 1) >=
+        (int)sizeof s->folder - 256) {
+        return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume);
+    }
+    rc = check_move(s, volume, to, e);
+    if (rc != RC_OK) {
+        return rc;
+    }
+    rc = copy_folder(s, to, e);
+    rc = rc == RC_OK ? share_wishes(home, to, e) : rc;
+    if (rc != RC_OK) {
+        clear_folder(to);
+        if (strcmp(to, home) != 0) { /* that one leads to the replica */
+            drop_folder(to);
+        }
+        return rc;
+    }
+    /* Whoever comes to the new folder works there from here on; whoever waits for the old one is sent there.
+     */
+    (void)snprintf(path, sizeof path, "%s/" MOVED, to);
+    if (unlink(path) < 0) {
+        return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
+    }
+    rc = lead(s->folder, to, e);
+    if (rc == RC_OK && strcmp(home, to) != 0) {
+        rc = lead(home, to, e);
+    }
+    if (rc == RC_OK) {
+        clear_folder(s->folder);
+    }
+    return rc;
+}

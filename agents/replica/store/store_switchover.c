@@ -1,0 +1,269 @@
+/* store_switchover.c - a VM is to come here on purpose: it is wanted, and then given or called off (H1). */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "disk/state.h"
+#include "domain/domain.h"
+#include "replica/protocol/clock.h"
+#include "replica/store/store_impl.h"
+
+/* ---- the VM's memory ---- */
+
+/*
+ * What a VM had in memory comes along (H1): a saved state, as its own site's agents have
+ * made it, becomes one that those of this site restore (C6).
+ *
+ * It belongs to one wish, and to the disks as they were given by that wish. What is called off is deleted.
+ */
+
+#define PLACE "/.clusterd" /* clusterd looks there: core/apply/job.c */
+
+/* RC_REFUSED: the wish of that number does not stand. */
+static int store_check_wish(const struct store *s, uint64_t wish, struct err *e)
+{
+    if (s->wanted == WANTED_NOT || s->wish != wish) {
+        return err_set(e, RC_REFUSED, "the planned failover of VM '%s' was cancelled (H1)", s->name);
+    }
+    return RC_OK;
+}
+
+static void name_it(const struct store *s, const char *end, char path[STORE_PATH])
+{
+    store_path(s, path, "memory.%" PRIu64 "%s", s->wish, end);
+}
+
+int store_memory_offer(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
+                       struct err *e)
+{
+    int rc = store_check_wish(s, wish, e);
+    struct stat st;
+
+    *at = 0;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    name_it(s, "", path);
+    if (stat(path, &st) == 0) {
+        *at = bytes; /* its "done" was lost */
+        return RC_OK;
+    }
+    name_it(s, ".part", path);
+    if (lstat(path, &st) == 0 && (uint64_t)st.st_size <= bytes) {
+        *at = (uint64_t)st.st_size;
+    } else if (unlink(path) < 0 && errno != ENOENT) {
+        return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
+    }
+    return store_room(s, bytes - *at, e);
+}
+
+int store_memory_take(struct store *s, uint64_t wish, const char *sum, struct err *e)
+{
+    int rc = store_check_wish(s, wish, e);
+    char part[STORE_PATH], path[STORE_PATH];
+
+    if (rc == RC_OK && strlen(sum) != sizeof s->memory - 1) {
+        rc = err_set(e, RC_BAD_INPUT, "the VM's saved memory arrived without a checksum");
+    }
+    if (rc != RC_OK) {
+        return rc;
+    }
+    name_it(s, ".part", part);
+    name_it(s, "", path);
+    if (rename(part, path) < 0 && (errno != ENOENT || access(path, F_OK) < 0)) {
+        return err_set(e, RC_IO, "cannot store '%s': %s", path, strerror(errno));
+    }
+    (void)snprintf(s->memory, sizeof s->memory, "%s", sum);
+    return store_save(s, e);
+}
+
+/* It belongs to nothing any more: the caller saves that. */
+static void store_memory_forget(struct store *s)
+{
+    char path[STORE_PATH];
+
+    s->memory[0] = '\0';
+    name_it(s, ".part", path);
+    (void)unlink(path);
+    name_it(s, "", path);
+    (void)unlink(path);
+}
+
+/* ---- it is this site's ---- */
+
+/* VOLUME/.clusterd/UUID.save */
+static int name_place(const struct store *s, char out[STORE_PATH], struct err *e)
+{
+    const char *of_volume = strstr(s->folder, "/replicas/");
+    int rc;
+
+    (void)snprintf(out, STORE_PATH, "%.*s" PLACE, of_volume != NULL ? (int)(of_volume - s->folder) : 0,
+                   s->folder);
+    rc = files_mkdirs(out, 0711, e);
+    (void)snprintf(out + strlen(out), STORE_PATH - strlen(out), "/%s.save", s->uuid);
+    return rc;
+}
+
+/* What ties it to the VM as it is here. */
+static int describe(const struct store *s, const char *path, const char *xml, struct state *st, struct err *e)
+{
+    CLEANUP(domain_fini) struct domain d = {.tree = NULL};
+    time_t now = time(NULL);
+    struct tm tm;
+    struct stat file;
+    int rc = stat(path, &file) == 0 ? RC_OK : err_set(e, RC_IO, "'%s': %s", path, strerror(errno));
+
+    rc = rc == RC_OK ? domain_load(xml, strlen(xml), "the VM's definition", &d, e) : rc;
+    (void)snprintf(st->uuid, sizeof st->uuid, "%.36s", s->uuid);
+    (void)snprintf(st->tag, sizeof st->tag, "%" PRIu64, s->wish);
+    (void)strftime(st->time, sizeof st->time, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &tm));
+    st->was_running = true;
+    st->moved_ms = s->still_ms > 0 ? s->still_ms : 1;
+    st->bytes = rc == RC_OK ? (uint64_t)file.st_size : 0;
+    if (rc == RC_OK && !state_hash(s->memory, &st->checksum)) {
+        rc =
+            err_set(e, RC_CORRUPT, "the checksum of the VM's saved memory ('%.40s') is malformed", s->memory);
+    }
+    return rc == RC_OK ? state_look_at_disks(&d, st, e) : rc;
+}
+
+static int write_meta(const struct state *st, const char *place, struct err *e)
+{
+    char path[STORE_PATH + 8];
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+
+    (void)snprintf(path, sizeof path, "%s.meta", place);
+    state_format(st, &b);
+    return b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : files_replace(path, b.data, b.len, 0600, e);
+}
+
+/* It was placed before, and nobody has spent it. */
+static bool is_placed(const struct store *s, const char *place)
+{
+    char path[STORE_PATH + 8];
+    CLEANUP(buf_fini) struct buf b = BUF_INIT;
+    CLEANUP(state_fini) struct state st = {0};
+
+    (void)snprintf(path, sizeof path, "%s.meta", place);
+    return access(place, F_OK) == 0 && files_read(path, STATE_META_MAX, &b, NULL) == RC_OK &&
+           state_parse((const char *)b.data, b.len, &st, NULL) == RC_OK &&
+           strtoull(st.tag, NULL, 10) == s->wish;
+}
+
+int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct err *e)
+{
+    char path[STORE_PATH], place[STORE_PATH];
+    CLEANUP(state_fini) struct state st = {0};
+    int rc;
+
+    *tag = 0;
+    if (s->memory[0] == '\0') {
+        return RC_OK;
+    }
+    name_it(s, "", path);
+    rc = name_place(s, place, e);
+    if (rc != RC_OK || access(path, F_OK) < 0) {
+        *tag = rc == RC_OK && is_placed(s, place) ? s->wish : 0;
+        return rc;
+    }
+    rc = describe(s, path, xml, &st, e);
+    rc = rc == RC_OK ? write_meta(&st, place, e) : rc;
+    if (rc == RC_OK && rename(path, place) < 0) {
+        rc = err_set(e, RC_IO, "cannot move '%s' to '%s': %s", path, place, strerror(errno));
+    }
+    *tag = rc == RC_OK ? s->wish : 0;
+    return rc;
+}
+
+/* ---- the request ---- */
+
+static int become(struct store *s, enum store_wanted wanted, struct err *e)
+{
+    int rc;
+
+    s->wanted = wanted;
+    rc = store_save(s, e);
+    if (rc != RC_OK) {
+        store_read_again(s);
+    }
+    return rc;
+}
+
+int store_wish(struct store *s, struct err *e)
+{
+    uint64_t ms;
+    int rc = store_writable(s, e);
+
+    if (rc != RC_OK || s->wanted != WANTED_NOT) {
+        return rc;
+    }
+    if (s->points == 0) {
+        return err_set(e, RC_NOT_FOUND, "the replica of VM '%s' has no complete recovery point yet", s->name);
+    }
+    ms = (uint64_t)realtime_ms();
+    store_memory_forget(s);
+    s->wish = ms > s->wish ? ms : s->wish + 1; /* none is used twice */
+    return become(s, WANTED, e);
+}
+
+int store_give(struct store *s, uint64_t wish, const struct store_gift *g, struct err *e)
+{
+    int rc = store_writable(s, e);
+
+    rc = rc == RC_OK ? store_check_wish(s, wish, e) : rc;
+    if (rc != RC_OK || s->wanted == WANTED_GIVEN) {
+        return rc;
+    }
+    if (g->memory && s->memory[0] == '\0') {
+        return err_set(e, RC_REFUSED, "the saved memory of VM '%s' has not arrived at the replica site",
+                       s->name);
+    }
+    if (!g->memory) { /* it was discarded since */
+        store_memory_forget(s);
+    }
+    s->ran = g->ran;
+    s->still_ms = g->still_ms;
+    return become(s, WANTED_GIVEN, e);
+}
+
+int store_call_off(struct store *s, struct err *e)
+{
+    int rc = store_writable(s, e);
+
+    if (rc != RC_OK || s->wanted == WANTED_NOT) {
+        return rc;
+    }
+    store_memory_forget(s);
+    return become(s, WANTED_NOT, e);
+}
+
+int store_check_given(const struct store *s, uint64_t wish, struct err *e)
+{
+    int rc = s->state == STORE_TAKEN_OVER ? RC_OK : store_check_wish(s, wish, e);
+
+    if (rc == RC_OK && s->state != STORE_TAKEN_OVER && s->wanted != WANTED_GIVEN) {
+        rc = err_set(e, RC_REFUSED,
+                     "VM '%s' cannot start at the replica site yet: the primary site must first confirm that "
+                     "the VM is stopped and handed over (H1)",
+                     s->name);
+    }
+    return rc;
+}
+
+int store_note_terms(struct store *s, uint32_t keep, const struct store_terms *t, struct err *e)
+{
+    bool same = s->keep == keep && strcmp(s->terms.priority, t->priority) == 0 &&
+                s->terms.every_ms == t->every_ms && s->terms.limit == t->limit;
+
+    s->keep = keep;
+    s->terms = *t;
+    return same ? RC_OK : store_save(s, e);
+}

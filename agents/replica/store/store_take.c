@@ -1,0 +1,340 @@
+/* store_take.c - what comes over the line: judged before anything else opens it (H3). */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "base/files.h"
+#include "base/ocf.h"
+#include "common/cleanup.h"
+#include "common/rc.h"
+#include "common/units.h"
+#include "replica/store/store_impl.h"
+#include "volume/volume.h"
+
+#define SECTOR      512
+#define DISK_MAX    (64ull << 40)
+#define DUE_WAITING 20
+#define FILE_MODE   0600
+
+/* ---- free space ---- */
+
+/* What a site may fill, and what its volume has left for the VMs that write there. */
+
+/* Thousands of replicas have many files: they are counted for a hundredth of the time at most. */
+#define PART_OF_TIME 100
+#define LEAST_MS     5000
+
+static uint64_t size_of_folder(int at, const char *name)
+{
+    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    AUTO_CLOSEDIR DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
+    const struct dirent *f;
+    uint64_t sum = 0;
+    struct stat st;
+
+    while (d != NULL && (f = readdir(d)) != NULL) {
+        if (fstatat(fd, f->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0 || strcmp(f->d_name, ".") == 0 ||
+            strcmp(f->d_name, "..") == 0) {
+            continue;
+        }
+        sum += S_ISDIR(st.st_mode) ? size_of_folder(fd, f->d_name) : (uint64_t)st.st_blocks * 512;
+    }
+    return sum;
+}
+
+uint64_t store_folder_bytes(const char *folder)
+{
+    return size_of_folder(AT_FDCWD, folder);
+}
+
+/* What all replicas of the site take, as it was a little while ago. */
+static uint64_t site_takes(const struct store *s, uint64_t more)
+{
+    static char counted[STORE_PATH];
+    static uint64_t takes;
+    static long next_ms;
+    char site[STORE_PATH];
+    long now = ocf_now_ms();
+
+    store_site(s->folder, site);
+    if (strcmp(site, counted) != 0 || now >= next_ms) {
+        takes = store_folder_bytes(site);
+        (void)snprintf(counted, sizeof counted, "%s", site);
+        next_ms = ocf_now_ms();
+        next_ms += LEAST_MS + (next_ms - now) * PART_OF_TIME;
+    }
+    takes += more;
+    return takes - more;
+}
+
+int store_volume_room(const struct store *s, uint64_t bytes, struct err *e)
+{
+    struct statvfs fs;
+    uint64_t left;
+
+    if (statvfs(s->folder, &fs) < 0) {
+        return err_set(e, RC_IO, "'%s': %s", s->folder, strerror(errno));
+    }
+    left = (uint64_t)fs.f_bavail * fs.f_frsize;
+    if (left >= bytes + VOLUME_RESERVE) {
+        return RC_OK;
+    }
+    if (s->each) {
+        (void)err_set(e, RC_REFUSED,
+                      "backup target '%.160s' is full: the next part of the backup needs %s, but only %s are "
+                      "free, and %s must stay free",
+                      s->folder, size_text(bytes).text, size_text(left).text, size_text(VOLUME_RESERVE).text);
+        err_hint(e, "free some space and repeat the command; it continues where it stopped");
+        return RC_REFUSED;
+    }
+    (void)err_set(e, RC_REFUSED,
+                  "the replica's volume is full: %s are needed, but only %s are free, including %s reserved "
+                  "for running VMs",
+                  size_text(bytes).text, size_text(left).text, size_text(VOLUME_RESERVE).text);
+    err_hint(e, "free some space in '%.160s' at the replica site, or keep fewer recovery points", s->folder);
+    return RC_REFUSED;
+}
+
+int store_room(const struct store *s, uint64_t bytes, struct err *e)
+{
+    uint64_t takes = s->limit != 0 ? site_takes(s, bytes) : 0;
+
+    if (s->limit != 0 && (bytes > s->limit || takes > s->limit - bytes)) {
+        (void)err_set(e, RC_REFUSED,
+                      "the replicas from site '%s' use %s and need %s more, which exceeds their quota of %s",
+                      s->site, size_text(takes).text, size_text(bytes).text, size_text(s->limit).text);
+        err_hint(e, "keep fewer recovery points, or raise the quota at the replica site: clusterctl site "
+                    "accept NAME --volume VOLUME --share SIZE");
+        return RC_REFUSED;
+    }
+    return store_volume_room(s, bytes, e);
+}
+
+/* ---- which one may come next ---- */
+
+/* With its parts, one after the other. */
+static bool is_here(const struct store *s, uint64_t point, uint32_t part)
+{
+    return (point != 0 && point <= s->newest) || (point == s->coming && part < s->parts);
+}
+
+static int check_order(const struct store *s, uint64_t point, uint64_t base, uint32_t part, struct err *e)
+{
+    bool fits = part > 0 ? point == s->coming && part == s->parts
+                         : point > s->coming && (base == 0 || base == s->newest || base == s->coming);
+    /* The sender began before the replica was seeded, and would replace the seed. */
+    bool unaware = part == 0 && base == 0 && s->newest == 0 && s->coming != 0;
+
+    if (fits && !unaware) {
+        return RC_OK;
+    }
+    (void)err_set(e, RC_REFUSED,
+                  "the replica site received disk changes out of order: part %" PRIu32
+                  " of recovery point %" PRIu64 " is based on point %" PRIu64
+                  ", but the replica is at point %" PRIu64 " and has %" PRIu32 " parts of point %" PRIu64,
+                  part, point, base, s->newest, s->parts, s->coming);
+    err_hint(
+        e, "no action is needed: replication will compare the disks at both sites and send the differences");
+    return RC_REFUSED;
+}
+
+static void name_part(const struct store *s, uint64_t point, uint32_t part, char path[STORE_PATH])
+{
+    store_path(s, path, "%" PRIu64 ".%" PRIu32 ".part", point, part);
+}
+
+int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
+                char path[4096], uint64_t *at, struct err *e)
+{
+    int rc = store_writable(s, e);
+    struct stat st;
+
+    *at = 0;
+    name_part(s, point, part, path);
+    if (rc == RC_OK && is_here(s, point, part)) {
+        *at = bytes; /* its "done" was lost */
+        return RC_OK;
+    }
+    if (rc == RC_OK && s->wanted == WANTED_GIVEN) { /* H1: somebody there has started it by his word */
+        rc = store_call_off(s, e);
+    }
+    if (rc == RC_OK && (bytes == 0 || bytes > STORE_DELTA_MAX)) {
+        rc = err_set(e, RC_REFUSED,
+                     "the replica site received a file of disk changes with an invalid size (%s): the size "
+                     "must be between 1 byte and %s",
+                     size_text(bytes).text, size_text(STORE_DELTA_MAX).text);
+    }
+    rc = rc == RC_OK ? check_order(s, point, base, part, e) : rc;
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (s->has->waitings == STORE_WAITING_MAX) { /* something was in the way: e says what, if it still is */
+        rc = store_flush(s, e);
+        if (rc != RC_OK) {
+            return rc;
+        }
+    }
+    if (lstat(path, &st) == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size <= bytes) {
+        *at = (uint64_t)st.st_size;
+    } else if (unlink(path) < 0 && errno != ENOENT) {
+        return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
+    }
+    return store_room(s, bytes - *at, e);
+}
+
+/* ---- judging it ---- */
+
+bool store_is_disk(const char *name)
+{
+    size_t n = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789");
+
+    return n > 0 && name[n] == '\0';
+}
+
+static int check_disks(const struct delta_head *h, struct err *e)
+{
+    for (unsigned i = 0; i < h->disks; i++) {
+        const struct delta_disk *d = &h->disk[i];
+
+        if (!store_is_disk(d->name)) {
+            return err_set(e, RC_BAD_INPUT,
+                           "a disk name in the received changes is invalid: only lowercase letters and "
+                           "digits are allowed");
+        }
+        if (d->size == 0 || d->size % SECTOR != 0 || d->size > DISK_MAX) {
+            return err_set(e, RC_BAD_INPUT,
+                           "disk %s has an invalid size of %" PRIu64
+                           " bytes: it must be a whole number of sectors and at most %llu TiB",
+                           d->name, d->size, DISK_MAX >> 40);
+        }
+        for (unsigned k = 0; k < i; k++) {
+            if (strcmp(d->name, h->disk[k].name) == 0) {
+                return err_set(e, RC_BAD_INPUT, "the received file of disk changes lists disk %s twice",
+                               d->name);
+            }
+        }
+    }
+    return h->disks > 0
+               ? RC_OK
+               : err_set(e, RC_BAD_INPUT, "the received file of disk changes is invalid: it lists no disks");
+}
+
+/* Reads all of it, and what it will take in the images. */
+static int read_through(struct delta_reader *r, const struct delta_head *h, uint64_t *bytes, struct err *e)
+{
+    struct delta_extent x;
+    int rc;
+
+    *bytes = 0;
+    while ((rc = delta_next(r, &x, e)) > 0) {
+        if (x.disk >= h->disks || x.len > h->disk[x.disk].size || x.offset > h->disk[x.disk].size - x.len) {
+            return err_set(
+                e, RC_BAD_INPUT,
+                "the received file of disk changes is invalid: it has data beyond the end of a disk");
+        }
+        *bytes += x.zero ? 0 : x.len;
+    }
+    return rc;
+}
+
+static int judge(const struct store *s, int fd, uint64_t point, uint32_t part, struct waiting *w,
+                 struct err *e)
+{
+    static struct delta_head h;
+    AUTO_DELTA struct delta_reader *r = NULL;
+    int rc = delta_open(&r, fd, &h, e);
+
+    if (rc != RC_OK) {
+        return rc;
+    }
+    *w = (struct waiting){h.point, h.base, 0, h.part, h.last, h.quiesced, h.time_ms};
+    if (h.point != point || h.part != part) {
+        rc = err_set(e, RC_BAD_INPUT,
+                     "received the wrong file of disk changes: it contains part %" PRIu32
+                     " of recovery point %" PRIu64,
+                     h.part, h.point);
+    }
+    rc = rc == RC_OK ? check_order(s, h.point, h.base, h.part, e) : rc;
+    rc = rc == RC_OK ? check_disks(&h, e) : rc;
+    rc = rc == RC_OK ? read_through(r, &h, &w->bytes, e) : rc;
+    return rc == RC_OK ? store_room(s, w->bytes, e) : rc;
+}
+
+/* ---- taking it ---- */
+
+/* A point that begins anew upon the newest one: what came of the last try is of no use. */
+static void forget_parts(struct store *s, const struct waiting *next)
+{
+    struct store_has *h = s->has;
+    char path[STORE_PATH];
+
+    while (next->part == 0 && next->base != s->coming && h->waitings > 0 &&
+           h->waiting[h->waitings - 1].point == s->coming) {
+        const struct waiting *w = &h->waiting[--h->waitings];
+
+        store_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
+        (void)unlink(path);
+    }
+}
+
+static int name_it(struct store *s, int fd, const char *path, const struct waiting *w, struct err *e)
+{
+    char name[STORE_PATH];
+
+    store_path(s, name, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
+    if (fsync(fd) < 0 || rename(path, name) < 0) {
+        return err_set(e, RC_IO, "cannot store '%s': %s", name, strerror(errno));
+    }
+    return files_sync_folder(name, e);
+}
+
+int store_take(struct store *s, uint64_t point, uint32_t part, struct err *e)
+{
+    int rc = store_writable(s, e), fd;
+    char path[STORE_PATH];
+    struct waiting w;
+
+    if (rc != RC_OK || is_here(s, point, part)) {
+        return rc;
+    }
+    name_part(s, point, part, path);
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0) {
+        return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
+    }
+    rc = judge(s, fd, point, part, &w, e);
+    rc = rc == RC_OK ? name_it(s, fd, path, &w, e) : rc;
+    (void)close(fd);
+    if (rc != RC_OK) {
+        err_wrap(e, "cannot store recovery point %" PRIu64 " of VM '%s'", point, s->name);
+        (void)unlink(path);
+        return rc;
+    }
+    forget_parts(s, &w);
+    s->has->waiting[s->has->waitings++] = w;
+    store_count(s);
+    return RC_OK;
+}
+
+bool store_is_due(const struct store *s)
+{
+    const struct layer *newest = store_layer(s, 0);
+    uint64_t bytes = 0;
+
+    for (unsigned i = 0; i < s->has->waitings; i++) {
+        const struct waiting *w = &s->has->waiting[i];
+
+        /* An hourly recovery point can be listed and chosen only once it is applied. */
+        if (w->last && s->keep > 0 && (newest == NULL || store_keeps(newest->at.time_ms, w->time_ms))) {
+            return true;
+        }
+        bytes += w->bytes;
+    }
+    return bytes >= STORE_DUE_BYTES || s->has->waitings >= DUE_WAITING;
+}
