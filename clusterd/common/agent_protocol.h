@@ -2,7 +2,7 @@
  * agent_protocol.h - the parameters that clusterd passes to its agents, and the results that they print.
  *
  * Both sides are generated from these lists. In the shell an unlisted name does not compile; tests/protocol
- * finds unlisted names in the other sources. docs/extending.md shows how to add one.
+ * finds unlisted names in the other sources. docs/dev/extending.md shows how to add one.
  */
 #ifndef CLUSTERD_COMMON_AGENT_PROTOCOL_H
 #define CLUSTERD_COMMON_AGENT_PROTOCOL_H

@@ -5,7 +5,7 @@
  * takes one job after the other for it. A job (struct job) is what one node is told to do, by an agent.
  *
  * To add an operation, say one that makes the disk of a VM larger while it runs
- * (docs/extending.md adds one step by step):
+ * (docs/dev/extending.md adds one step by step):
  *
  * 1. core/op/grow.c: what its command is refused for, what it begins and its next step, in one driver
  *    (op/op.h). A row in OP_LIST below names the driver.

@@ -1,6 +1,6 @@
 /*
  * transition.h - what the state of a node and of an operation may become, and why: the tables that apply.c's
- * helpers are held to at each move. docs/vm-internals.md draws these rows (tests/documents).
+ * helpers are held to at each move. docs/dev/vm-internals.md draws these rows (tests/documents).
  */
 #ifndef CLUSTERD_CORE_TRANSITION_H
 #define CLUSTERD_CORE_TRANSITION_H

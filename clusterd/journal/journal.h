@@ -1,7 +1,7 @@
 /*
  * journal.h - the replicated journal: Raft as a pure step function.
  *
- * docs/journal.md explains it, docs/rules.md lists its rules (A1 to A16). They are Raft's: Ongaro and
+ * docs/dev/journal.md explains it, docs/dev/rules.md lists its rules (A1 to A16). They are Raft's: Ongaro and
  * Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014; Ongaro's thesis for membership and
  * snapshots. The journal does no I/O and has no clock, no globals, no log: everything it may know arrives in
  * an event, everything it wants done leaves as an action. Time is milliseconds of any monotonic clock of this

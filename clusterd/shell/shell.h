@@ -2,7 +2,7 @@
  * shell.h - facts -> journal -> core -> effects -> ports. No I/O of its own: the daemon and the simulator
  * both run it, one with adapters, one with a world of its own.
  *
- * What it does, in the order in which one command travels (docs/architecture.md):
+ * What it does, in the order in which one command travels (docs/dev/architecture.md):
  *   1. a fact (command, job's result, inventory, node-up) gets (session, seq) and is proposed: appended when
  *      this node is the coordinator, else sent to it; repeated until it is seen committed or answered (A1)
  *   2. the journal replicates and commits it; the shell applies it (core_apply) and answers the command

@@ -16,7 +16,7 @@
  *
  * Seeded errors: BUG_SOURCE the source's claim ends when the migration begins; BUG_LOST_END the claim of a lost end
  * ends because there is another one; BUG_UNPROVEN the target arrives running without proven locks.
- * What breaks without a rule that the product has (docs/testing.md, "Models"):
+ * What breaks without a rule that the product has (docs/dev/testing.md, "Models"):
  * BUG_RESUME whatever stands paused alone is resumed; BUG_LATE_BOOT a new boot ends the claim of a VM that was migrated
  * to that very boot; BUG_LATE_FENCE the fence of a loss ends the claim of a migration that ended after the loss;
  * BUG_LATE_PROBE a probe counts although the other end has spoken since it was decided. And LOCKS without

@@ -195,9 +195,9 @@ bool force_is_heard(const struct node *n)
  * The operator's word is broken: those given up come back with what they had. Power is lost before the
  * survivors' stores know that the set is committed, so they do not claim its line when they stand again, and
  * those who are back (no majority yet) hear of their term. Then they are cut off, all of them, and rule, in
- * any term. As soon as they hear a survivor there is one ruler (docs/journal.md), and no survivor has ever
- * heeded the other. They are not in sight of survivors of whom none knows that the set is committed: there
- * the old set counts.
+ * any term. As soon as they hear a survivor there is one ruler (docs/dev/journal.md), and no survivor has
+ * ever heeded the other. They are not in sight of survivors of whom none knows that the set is committed:
+ * there the old set counts.
  */
 void force_break_the_word(void)
 {

@@ -12,7 +12,7 @@
  *   config export, diff and apply    cli/config/
  *
  * The order of the rows is the stored format: never reorder or remove a stored row, or change the type of its
- * member. docs/extending.md shows how to add one.
+ * member. docs/dev/extending.md shows how to add one.
  */
 #ifndef CLUSTERD_CORE_OBJECTS_FIELD_H
 #define CLUSTERD_CORE_OBJECTS_FIELD_H
