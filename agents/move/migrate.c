@@ -14,6 +14,7 @@
 #include "base/ocf.h"
 #include "base/qemu.h"
 #include "vm/action.h"
+#include "vm/blockers.h"
 #include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/snapshots.h"
@@ -215,7 +216,8 @@ static int check_running(void)
     int moves = OCF_SUCCESS;
 
     if (rc == RC_OK) {
-        moves = vm_check_moves(&d);
+        moves = vm_check_blockers(&d);
+        moves = moves == OCF_SUCCESS ? vm_check_moves(&d) : moves;
         d.may_share = ocf_bool("shared_disks");
         rc = domain_safe(&d, &e);
     }

@@ -22,6 +22,7 @@
 #include "disk/image_set.h"
 #include "disk/state.h"
 #include "vm/action.h"
+#include "vm/blockers.h"
 #include "vm/definition.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
@@ -547,7 +548,8 @@ static int save_domain(void)
         err_wrap(&e, "cannot save VM '%s'", vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
-    rc = check_room();
+    rc = vm_check_blockers(&s.live); /* S7: never write a state that no node can restore */
+    rc = rc == OCF_SUCCESS ? check_room() : rc;
     if (rc != OCF_SUCCESS) {
         return rc;
     }

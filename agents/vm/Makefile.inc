@@ -10,6 +10,7 @@ libagents_a_SOURCES += \
 agents_VirtualMachine_SOURCES += \
 	agents/vm/action.c agents/vm/action.h \
 	agents/vm/adopt.c \
+	agents/vm/blockers.c agents/vm/blockers.h \
 	agents/vm/definition.h \
 	agents/vm/definition_compare.c \
 	agents/vm/definition_rename.c \

@@ -209,6 +209,9 @@ static int say_needs(struct action *a, int pid)
         }
         if (needs.fixed != NULL || p.fixed != NULL) {
             ocf_say("fixed: %s", needs.fixed != NULL ? needs.fixed : p.fixed);
+        } else if (needs.blocker != NULL) {
+            /* Not as "fixed": older nodes do not know these, and would clear the report in every round. */
+            ocf_say("blocker: %s", needs.blocker);
         }
         ocf_say("needs: %zu", p.looked); /* that is all */
     }

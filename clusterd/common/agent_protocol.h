@@ -407,13 +407,14 @@ struct result_row {
     X(progress, .to = TO_SHELL)                           /* read while the action runs */                   \
     X(note, .to = TO_SHELL)                               /* logged as a warning */                          \
     /* `needs`: what a VM takes from its host (D1). */                                                       \
-    X(files, .to = TO_HOST)               /* checksum of its files that are on no volume */                  \
-    X(own, .to = TO_HOST)                 /* the first of those files */                                     \
-    X(fixed, .to = TO_HOST)               /* why it can neither migrate live nor be saved */                 \
-    X(unnamed, .to = TO_HOST)             /* it runs on a deleted file */                                    \
-    X(lacks, .to = TO_SHELL)              /* what is missing */                                              \
-    X(feature, .to = TO_HOST, .level = 7) /* it is one of domain/features.h */                               \
-    X(needs, .to = TO_SHELL)              /* marks the output as complete */                                 \
+    X(files, .to = TO_HOST) /* checksum of its files that are on no volume */                                \
+    X(own, .to = TO_HOST)   /* the first of those files */                                                   \
+    X(fixed, .to = TO_HOST) /* why it can neither migrate live nor be saved */                               \
+    X(blocker, .to = TO_HOST, .level = 8, .stored_as = "fixed") /* domain/blockers.h */                      \
+    X(unnamed, .to = TO_HOST)                                   /* it runs on a deleted file */              \
+    X(lacks, .to = TO_SHELL)                                    /* what is missing */                        \
+    X(feature, .to = TO_HOST, .level = 7)                       /* it is one of domain/features.h */         \
+    X(needs, .to = TO_SHELL)                                    /* marks the output as complete */           \
     /* `disks`, and each action that may change the definition. */                                           \
     X(image, .to = TO_DEFINITION, .stored_as = "disk")                                                       \
     X(below, .to = TO_DEFINITION)    /* a backing file */                                                    \

@@ -8,6 +8,7 @@ libdomain_a_SOURCES = \
 	clusterd/domain/admit_devices.c \
 	clusterd/domain/admit_disks.c \
 	clusterd/domain/agent.c \
+	clusterd/domain/blockers.c clusterd/domain/blockers.h \
 	clusterd/domain/change.c clusterd/domain/change.h \
 	clusterd/domain/domain.h \
 	clusterd/domain/features.c clusterd/domain/features.h \

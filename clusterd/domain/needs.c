@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/rc.h"
+#include "domain/blockers.h"
 #include "domain/qemu_disks.h"
 #include "domain/warn.h"
 #include "domain/xml_read.h"
@@ -391,6 +392,7 @@ int domain_needs(const struct domain *d, struct domain_needs *out)
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", d->tidy);
 
     *out = (struct domain_needs){.n = 0};
+    out->blocker = domain_blocker(d);
     out->fixed = domain_format_blocks_migration(d);
     for (size_t i = 0; i < d->n_disks && out->fixed == NULL; i++) { /* G2 */
         out->fixed = d->disks[i].reservations ? FIXED_RESERVATIONS : NULL;
@@ -448,6 +450,14 @@ static const char *remedy(const struct domain_need *need)
                                       : "provide this resource on every host that should run the VM";
 }
 
+static void tell_unmovable(const char *why, struct buf *said)
+{
+    adapt_say(said,
+              "the VM cannot be live-migrated or saved because %s; 'node drain' leaves the VM on its node "
+              "unless you add --blocked shutdown, which restarts it elsewhere",
+              why);
+}
+
 void domain_tell_needs(const struct domain_needs *n, const struct admission *in, struct buf *said)
 {
     for (size_t i = 0; i < n->n; i++) {
@@ -473,12 +483,9 @@ void domain_tell_needs(const struct domain_needs *n, const struct admission *in,
         buf_raw(said, "\n", 1);
     }
     if (n->fixed != NULL) {
-        char line[200];
-
-        (void)snprintf(line, sizeof line,
-                       "the VM cannot be live-migrated or saved because %s; 'node drain' leaves the VM on "
-                       "its node unless you add --blocked shutdown, which restarts it elsewhere\n",
-                       n->fixed);
-        buf_raw(said, line, strlen(line));
+        tell_unmovable(n->fixed, said);
+    }
+    if (n->blocker != NULL) {
+        tell_unmovable(n->blocker, said);
     }
 }

@@ -43,7 +43,8 @@ struct domain_need {
 struct domain_needs {
     struct domain_need *v; /* owned */
     size_t n;
-    const char *fixed; /* why the VM can neither move live nor be saved; NULL: it can */
+    const char *fixed;   /* why the VM can neither move live nor be saved; NULL: it can */
+    const char *blocker; /* another such reason, from blockers.h */
 };
 
 /* Fills out (initialised by this call; domain_needs_fini in any case). RC_OK or RC_NO_MEMORY. */

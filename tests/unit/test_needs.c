@@ -111,7 +111,9 @@ static const struct {
      "queues='1'/></crypto>",
      FINE},
     {"<vsock model='virtio'><cid auto='no' address='7'/></vsock>", FINE},
-    {"<shmem name='a'><model type='ivshmem-plain'/><size unit='M'>4</size></shmem>", FINE},
+    {"<shmem name='a' role='master'><model type='ivshmem-plain'/><size unit='M'>4</size></shmem>", FINE},
+    {"<shmem name='a'><model type='ivshmem-plain'/></shmem>", TIED("because it shares memory with its host")},
+    {"<disk type='file'>" V("a") "<target dev='vda'/><transient/></disk>", TIED("it has a transient disk")},
     {"<shmem name='a'><model type='ivshmem-doorbell'/><server path='/run/shmem.sock'/></shmem>",
      TIED("the VM's shared memory server")},
     {"<memory model='dimm'><target><size unit='MiB'>64</size><node>0</node></target></memory>", FINE},
@@ -150,7 +152,42 @@ static const struct {
      TIED("cannot be live-migrated or saved because it shares a directory with its host")},
 };
 
-static void check(const char *device, const char *outcome)
+#define HYPERV(inner)   "<features><hyperv>" inner "</hyperv></features>"
+#define INVTSC(policy)  "<feature " policy " name='invtsc'/>"
+#define TSC(attributes) "<clock offset='utc'><timer name='tsc' " attributes "/></clock>"
+#define FREQUENCY       TSC("frequency='2400000000'")
+#define ON(name)        "<" name " state='on'/>"
+
+/* The same for elements outside <devices>. */
+static const struct {
+    const char *elements, *outcome;
+} settings[] = {
+    {"<features><hyperv mode='passthrough'/></features>" FREQUENCY, TIED("it uses Hyper-V passthrough")},
+    {HYPERV(ON("reenlightenment")), TIED("reenlightenment without a TSC frequency (remove")},
+    {HYPERV(ON("reenlightenment")) TSC("present='yes' mode='native'"), TIED("reenlightenment without")},
+    {HYPERV(ON("reenlightenment")) TSC("frequency='0'"), TIED("reenlightenment without")},
+    {HYPERV(ON("reenlightenment")) FREQUENCY, FINE},
+    {HYPERV("<reenlightenment state='off'/>"), FINE},
+    {"<cpu mode='host-model'>" INVTSC("policy='require'") "</cpu>", TIED("invtsc without a TSC frequency")},
+    {"<cpu mode='host-model'>" INVTSC("") "</cpu>", TIED("invtsc without a TSC frequency")},
+    {"<cpu mode='host-model'>" INVTSC("policy='require'") "</cpu>" FREQUENCY, FINE},
+    {"<cpu mode='host-model'>" INVTSC("policy='disable'") "</cpu>", FINE},
+    {"<cpu mode='host-passthrough' migratable='off'/>", TIED("migratable='off', which enables invtsc")},
+    {"<cpu mode='maximum' migratable='off'/>", TIED("migratable='off', which enables invtsc")},
+    {"<cpu mode='host-passthrough' migratable='off'/>" FREQUENCY, FINE},
+    {"<cpu mode='host-passthrough' migratable='off'>" INVTSC("policy='disable'") "</cpu>", FINE},
+    {"<os><type arch='aarch64'>hvm</type></os><cpu mode='host-passthrough' migratable='off'/>", FINE},
+    {"<launchSecurity type='sev'><policy>3</policy></launchSecurity>", TIED("its memory is encrypted")},
+    /* All that virt-install 5 may enable for Windows. */
+    {HYPERV(ON("relaxed") ON("vapic") "<spinlocks state='on' retries='8191'/>" ON("vpindex") ON("runtime")
+                ON("synic") "<stimer state='on'><direct state='on'/></stimer>" ON("frequencies")
+                    ON("tlbflush") ON("ipi") ON("evmcs")
+                        ON("avic")) "<cpu mode='host-passthrough'/><clock offset='localtime'><timer "
+                                    "name='hypervclock' present='yes'/></clock>",
+     FINE},
+};
+
+static void check(const char *elements, const char *device, const char *outcome)
 {
     const struct admission in = {.volume_dir = VOLUMES};
     struct buf said = BUF_INIT;
@@ -160,7 +197,7 @@ static void check(const char *device, const char *outcome)
     char xml[4096];
     const char *adapted;
 
-    (void)snprintf(xml, sizeof xml, HEAD "<devices>%s</devices></domain>", device);
+    (void)snprintf(xml, sizeof xml, HEAD "%s<devices>%s</devices></domain>", elements, device);
     (void)domain_admit(&d, xml, strlen(xml), &in, &all);
     (void)domain_check_devices(&d.domain, &all);
     assert_int_equal(domain_needs(&d.domain, &needs), RC_OK);
@@ -173,7 +210,7 @@ static void check(const char *device, const char *outcome)
         : *outcome == '+' ? strstr((const char *)said.data, outcome + 1) == NULL
         : *outcome == '~' ? strstr(adapted, outcome + 1) == NULL
                           : said.len > 1 || adapted[0] != '\0') {
-        fail_msg("%s: expected '%s'; refused: '%s'; said: '%s'; adapted: '%s'", device, outcome,
+        fail_msg("%s%s: expected '%s'; refused: '%s'; said: '%s'; adapted: '%s'", elements, device, outcome,
                  all.n > 0 ? all.v[0].msg : "", (const char *)said.data, adapted);
     }
     domain_needs_fini(&needs);
@@ -185,13 +222,22 @@ static void each_device_has_its_outcome(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
-        check(table[i].device, table[i].outcome);
+        check("", table[i].device, table[i].outcome);
+    }
+}
+
+static void each_setting_has_its_outcome(void **unused)
+{
+    (void)unused;
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
+        check(settings[i].elements, "", settings[i].outcome);
     }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_device_has_its_outcome)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_device_has_its_outcome),
+                                       cmocka_unit_test(each_setting_has_its_outcome)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

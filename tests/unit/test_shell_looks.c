@@ -443,6 +443,27 @@ static void a_bridge_that_goes_is_seen(void **state)
     kit_close(&k);
 }
 
+/* Older nodes would clear a blocker that they do not know. Stored VMs are checked when the level rises. */
+static void a_blocker_is_reported_from_level_8(void **state)
+{
+    struct event raise = {.kind = EV_LEVEL, .num = 8};
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, 7, NULL, NULL), 0);
+    kit_settle(&k);
+    k.needs = "blocker: it has invtsc\nneeds: 1\n";
+    assert_int_equal(
+        kit_command(&k, EV_CMD_VM_ADD, "web", "<domain/>", "uuid", UUID, "memory_mib", "64", NULL), 0);
+    kit_pass(&k, 5000);
+    assert_string_equal(web(&k)->fixed, "");
+    k.sh->replica.st->level = 8;
+    places_probe.applied(&k.sh->places, &raise);
+    kit_pass(&k, 5000);
+    assert_string_equal(web(&k)->fixed, "it has invtsc");
+    kit_close(&k);
+}
+
 /* A host's report is hourly, but not while it keeps a VM off the host. */
 static void a_repaired_host_is_soon_reported(void **state)
 {
@@ -575,6 +596,7 @@ int main(void)
         cmocka_unit_test(storage_that_is_away_is_tried_seldom),
         cmocka_unit_test(storage_that_was_never_away_is_no_news),
         cmocka_unit_test(a_bridge_that_goes_is_seen),
+        cmocka_unit_test(a_blocker_is_reported_from_level_8),
         cmocka_unit_test(a_repaired_host_is_soon_reported),
         cmocka_unit_test(checks_wait_while_many_vms_are_added),
         cmocka_unit_test(one_agent_checks_many_vms),

@@ -1,0 +1,54 @@
+#include "domain/blockers.h"
+
+#include <libxml/xpath.h>
+
+#include "common/cleanup.h"
+
+DEFINE_CLEANUP(cleanup_xpath_context, xmlXPathContext *, xmlXPathFreeContext)
+DEFINE_CLEANUP(cleanup_xpath_object, xmlXPathObject *, xmlXPathFreeObject)
+
+#define WITHOUT_FREQUENCY "/domain[not(clock/timer[@name='tsc']/@frequency > 0)]"
+#define X86_KVM           "[@type='kvm'][not(os/type/@arch[.!='x86_64' and .!='i686'])]"
+#define INVTSC            "feature[@name='invtsc']"
+#define TURNED_OFF        "@policy='disable' or @policy='forbid'"
+#define OR_SET_FREQUENCY  ", or add <timer name='tsc' frequency='HZ'/> to <clock>)"
+
+static const struct {
+    const char *path; /* XPath */
+    const char *text;
+} blockers[] = {
+    {"/domain/features/hyperv[@mode='passthrough']",
+     "it uses Hyper-V passthrough (remove mode='passthrough' from <hyperv>, and list the enlightenments)"},
+    /* QEMU saves such a VM without an error. If the guest has enabled the feature, no QEMU can load the
+     * state, and nothing shows beforehand whether it has. */
+    {WITHOUT_FREQUENCY "/features/hyperv/reenlightenment[@state='on']",
+     "it has Hyper-V reenlightenment without a TSC frequency (remove <reenlightenment>" OR_SET_FREQUENCY},
+    {WITHOUT_FREQUENCY "/cpu/" INVTSC "[not(" TURNED_OFF ")]",
+     "it has the CPU feature invtsc without a TSC frequency (remove the feature" OR_SET_FREQUENCY},
+    /* The guest then gets the host's invtsc, which every current x86 CPU has. */
+    {WITHOUT_FREQUENCY X86_KVM "/cpu[@migratable='off'][not(" INVTSC ")]",
+     "its CPU has migratable='off', which enables invtsc (set migratable='on'" OR_SET_FREQUENCY},
+    {"/domain/launchSecurity", "its memory is encrypted (remove <launchSecurity>)"},
+    {"/domain/devices/shmem[not(@role='master')]",
+     "it shares memory with its host (remove <shmem>, or set role='master' to migrate a copy)"},
+    {"/domain/devices/disk/transient", "it has a transient disk (remove <transient/>)"},
+};
+
+static bool matches(const struct domain *d, const char *path)
+{
+    CLEANUP(cleanup_xpath_context) xmlXPathContext *context = xmlXPathNewContext(d->tree);
+    CLEANUP(cleanup_xpath_object)
+    xmlXPathObject *found = context != NULL ? xmlXPathEval((const xmlChar *)path, context) : NULL;
+
+    return found != NULL && xmlXPathCastToBoolean(found);
+}
+
+const char *domain_blocker(const struct domain *d)
+{
+    for (size_t i = 0; i < sizeof blockers / sizeof *blockers; i++) {
+        if (matches(d, blockers[i].path)) {
+            return blockers[i].text;
+        }
+    }
+    return NULL;
+}

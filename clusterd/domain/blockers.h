@@ -1,0 +1,14 @@
+/*
+ * blockers.h - settings in a domain XML that prevent both live migration and saving.
+ *
+ * Host devices and image formats do so too; see needs.h.
+ */
+#ifndef CLUSTERD_DOMAIN_BLOCKERS_H
+#define CLUSTERD_DOMAIN_BLOCKERS_H
+
+#include "domain/domain.h"
+
+/* The first blocker, with its remedy, as a static text that can follow "because". NULL: there is none. */
+const char *domain_blocker(const struct domain *d);
+
+#endif
