@@ -137,6 +137,10 @@ class Vm:
         _, lines = inventory(number, **more)
         return next((line.split() for line in lines if line.startswith(f"vm {self.uuid} ")), None)
 
+    def signal_qemu(self, number, name, check=True):
+        """Sends the signal NAME, such as STOP, to its QEMU on host NUMBER."""
+        host(number).run("pkill", f"-{name}", "-f", f"^/usr/bin/qemu.*guest={self.name},", check=check)
+
     def evidence(self):
         return guest.check(LAB, self.name)
 

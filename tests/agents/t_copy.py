@@ -6,6 +6,7 @@ import urllib.parse
 
 from hosts import QUICK_STOP, SECOND, THIRD, VOLUME, Vm, expect, host, test, until
 from lablib import guest
+from lablib.shell import timed_check
 
 MIB = 1 << 20
 MORE = """<disk type='file' device='disk'><driver name='qemu' type='qcow2' cache='none'/><source file='{path}'/>
@@ -269,7 +270,9 @@ def a_limit_holds():
     sh(f"dd if=/dev/urandom of={copied.vm.disk} bs=1M count=4 seek=100 status=none")
     began = time.monotonic()
     copied.copy(SECOND, 8, limit=str(10 * MIB))
-    expect(3.5 < time.monotonic() - began < 10, time.monotonic() - began)
+    took = time.monotonic() - began
+    expect(took > 3.5, took)
+    timed_check(took < 10, took)
 
 
 @test

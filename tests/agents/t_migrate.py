@@ -131,7 +131,7 @@ def a_busy_guest_goes_on_at_its_target_where_that_is_allowed():
                 break
         until("it runs there", lambda: any(qemu["vm"] == vm.name and qemu["running"] and qemu["host"] == "node1"
                                            for qemu in LAB.audit()["qemus"]))
-        host(1).run("pkill", "-KILL", "-f", f"^/usr/bin/qemu.*guest={vm.name},")
+        vm.signal_qemu(1, "KILL")
         answer = vm.finish(process)
     expect(answer.rc == 1 and "crashed during post-copy" in answer.reason, answer)
     for number in (1, 2):

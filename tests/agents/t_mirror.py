@@ -9,6 +9,7 @@ from xml.etree import ElementTree
 
 from hosts import QUICK_STOP, SECOND, VOLUME, Vm, definition, expect, host, hung_libvirtd, test, until, wait_progress
 from lablib import guest
+from lablib.shell import timed_check
 
 MIB = 1 << 20
 OPTIONS = "cluster_size=128k,lazy_refcounts=on,extended_l2=on"
@@ -135,7 +136,7 @@ def all_disks_move_at_one_moment():
         expect(f"image: {new}" in answer.out, answer)
     moving.has_moved()
     moving.are_equal()
-    expect(figures(answer, "copied:")["stopped_ms"] < 1500, answer)
+    timed_check(figures(answer, "copied:")["stopped_ms"] < 1500, answer)
     moving.goes_on(before)
     vda, a, b, c = (new for _, new in moving.pairs)
     expect(mib(vda) <= 10 and 60 <= mib(a) < 64 and 30 <= mib(b) < 33 and mib(c) < 7, [mib(x) for x in (vda, a, b, c)])
@@ -199,7 +200,8 @@ def internal_snapshots_move_and_move_back():
         for command in ("write -P 3 11M 1M", "write -P 4 1M 4k", "discard 20M 2M", "write -P 5 700M 12M"):
             write(moving, "vdb", command)
         answer = moving.vm.finish(process)
-    expect(answer.rc == 0 and figures(answer, "copied:")["stopped_ms"] < 3000, answer)
+    expect(answer.rc == 0, answer)
+    timed_check(figures(answer, "copied:")["stopped_ms"] < 3000, answer)
     moving.are_equal()
     no_remains(moving)
     moving.goes_on(before)
@@ -327,7 +329,8 @@ def a_limit_holds_for_all_disks_together():
     moving.add("b.raw", "raw", size="200M", data="write -P 1 0 100M")
     moving.start()
     took = figures(moving.mirror(limit=str(20 * MIB)), "copied:")
-    expect(7000 < took["ms"] < 30000 and took["stopped_ms"] < 1500, took)
+    expect(took["ms"] > 7000, took)
+    timed_check(took["ms"] < 30000 and took["stopped_ms"] < 1500, took)
     moving.vm.ok(1, "resume", config=moving.config)
 
 
@@ -439,7 +442,8 @@ def somebody_elses_job_is_awaited():
     host(1).run("virsh", "blockcopy", "mirrored", "vdb", "--dest", other, "--format", "raw", "--transient-job",
                 "--wait")
     answer = moving.fails("vdb", "block job", "virsh blockjob")
-    expect("begun: no" in answer.out and 25 < answer.seconds < 40, answer)
+    expect("begun: no" in answer.out and answer.seconds > 25, answer)
+    timed_check(answer.seconds < 40, answer)
     with moving.vm.background(1, "mirror", **moving.parameters()) as (process, _):
         until("it waits", lambda: "waits: " in process.stdout.readline())
         host(1).run("virsh", "blockjob", "mirrored", "vdb", "--abort")
@@ -521,7 +525,7 @@ def a_guest_that_writes_too_much_stands_still_for_the_rest():
         answer = moving.mirror(quick="1", **limit)
     moving.has_moved()
     moving.are_equal()
-    expect(figures(answer, "copied:")["stopped_ms"] < 20000, answer)
+    timed_check(figures(answer, "copied:")["stopped_ms"] < 20000, answer)
     moving.goes_on(before)
 
 

@@ -85,13 +85,12 @@ def cleanup_blocked():
 def hold_save_until_target_loads(vm, exited):
     """The save itself waits only 3 s for the target's QEMU, which needs longer to start on a busy machine."""
     memory, progress = (host(1).file(f"{vm.state}.{suffix}") for suffix in ("tmp", "told"))
-    qemu = f"^/usr/bin/qemu.*guest={vm.name},"
     until("the save has begun", lambda: exited.exists() or (memory.exists() and memory.stat().st_size > 16 << 20), 60)
-    host(1).run("pkill", "-STOP", "-f", qemu, check=False)  # with a fast target, it may have exited
+    vm.signal_qemu(1, "STOP", check=False)  # with a fast target, it may have exited
     try:
         until("the target replies", lambda: any(progress.read_bytes()[REPLY_OFFSET:]), 25)
     finally:
-        host(1).run("pkill", "-CONT", "-f", qemu, check=False)
+        vm.signal_qemu(1, "CONT", check=False)
 
 
 @test

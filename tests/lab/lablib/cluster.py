@@ -6,6 +6,11 @@ import json
 from .shell import LabError, wait_until
 
 DEVICES_AT_ONCE = 8
+FAILED, REFUSED = 1, 4  # exit statuses of clusterctl
+
+
+class CommandFailed(LabError):
+    """The cluster has refused a command, or its operation has failed. A timeout or a lost daemon is not this."""
 
 
 def ctl(host, *words, check=True, deadline_s=60):
@@ -17,8 +22,9 @@ def ctl(host, *words, check=True, deadline_s=60):
         raise LabError(f"clusterctl {' '.join(map(str, words))}: not JSON: {done.stdout!r}") from error
     if check and done.returncode != 0:
         what = answer.get("error", {})
-        raise LabError(f"clusterctl {' '.join(map(str, words))}: exit {done.returncode}: "
-                       f"{what.get('message') or done.stderr.strip() or done.stdout.strip()}")
+        kind = CommandFailed if done.returncode in (FAILED, REFUSED) else LabError
+        raise kind(f"clusterctl {' '.join(map(str, words))}: exit {done.returncode}: "
+                   f"{what.get('message') or done.stderr.strip() or done.stdout.strip()}")
     return answer
 
 

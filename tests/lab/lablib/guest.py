@@ -111,6 +111,7 @@ TPM = """
 def kernel():
     """The folder with vmlinuz and the modules, unpacked (not installed) from the distribution's package."""
     target = CACHE / "kernel-5"  # another one when _pick() changes
+    CACHE.mkdir(parents=True, exist_ok=True)
     with locked(CACHE):
         if not target.exists():
             _fetch_kernel(target)

@@ -21,7 +21,7 @@ nc -ll -p {SHELL_PORT} -e sh &
 """
 
 
-def _unpacked(program: str) -> pathlib.Path:
+def unpacked(program: str) -> pathlib.Path:
     """The root directory that contains PROGRAM."""
     if program not in PACKAGES:
         return pathlib.Path("/")
@@ -45,7 +45,7 @@ def append(initrd: pathlib.Path, programs: Iterable[str], script: str, scsi: boo
     with tempfile.TemporaryDirectory() as work:
         root = pathlib.Path(work)
         for program in programs:
-            source = _unpacked(program)
+            source = unpacked(program)
             _copy(source / program, root / program)
             needs = run("env", f"LD_LIBRARY_PATH={source}/usr/lib/x86_64-linux-gnu", "ldd", source / program).stdout
             for library in map(pathlib.Path, re.findall(r"(/\S+) \(0x", needs)):

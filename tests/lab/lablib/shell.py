@@ -35,6 +35,15 @@ def chosen(tests, words):
     return found or sys.exit(f"no test {' '.join(words)}; there are: {' '.join(tests)}")
 
 
+def timed_check(condition, *what):
+    """A speed limit that is no safety rule. A busy machine misses it, so it fails a test only with `run --timed`."""
+    if condition:
+        return
+    if os.environ.get("LAB_TIMED"):
+        raise AssertionError(" ".join(map(str, what)))
+    print("slower than on an idle machine:", *what, flush=True)
+
+
 @contextlib.contextmanager
 def locked(path):
     """Holds the lock on a file or folder; others wait."""

@@ -7,6 +7,7 @@ import signal
 import threading
 import time
 
+from trial import LabError
 from vms import Cluster, check, wait_until
 
 from lablib import cluster  # noqa: I001 - vms knows where it is
@@ -37,12 +38,13 @@ class Order(threading.Thread):
     def run(self):
         try:
             self.answer = cluster.ctl(self.t.host(self.node), *self.words, check=False, deadline_s=200)
-        except Exception as error:  # its host has died, say
+        except LabError as error:  # its host has died, say
             self.answer = {"error": {"message": str(error)}}
 
     def end(self, deadline_s=120):
         self.join(deadline_s)
         check(not self.is_alive(), f"{' '.join(self.words)} ends")
+        check(self.answer is not None, f"{' '.join(self.words)} has an answer")
         return self.answer
 
 

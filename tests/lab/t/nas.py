@@ -52,8 +52,9 @@ class Nas(Cluster):
         self.mount(node)
 
     def told(self, words, ask="node1", deadline_s=30):
-        """The problem that has all WORDS, once the cluster tells one."""
+        """The problem that has all WORDS in its text or as its code, once the cluster tells one."""
         def problem():
-            found = [p["text"] for p in self.status(ask)["problems"] if all(word in p["text"] for word in words)]
+            found = [p["text"] for p in self.status(ask)["problems"]
+                     if all(word == p["code"] or word in p["text"] for word in words)]
             return found[0] if found else None
         return wait_until(f"{' '.join(words)} is told", problem, deadline_s, 0.1)

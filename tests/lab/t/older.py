@@ -2,10 +2,15 @@
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
+import sys
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
+BUILD = pathlib.Path(os.environ.get("LAB_BUILD", SOURCE / "build/run")).resolve()
+TRIXIE = pathlib.Path("/var/cache/clusterd-roots/trixie")
+CURRENT_LEVEL = int(re.search(r"#define FEATURE_LEVEL (\d+)", (SOURCE / "clusterd/core/event.h").read_text("utf-8"))[1])
 RELEASED = "c52f9d1"  # the commit whose data and commands work for ever
 LEVEL_6 = "4088aa94"  # a release from before the stored texts were reworded
 PLACE = "/var/lib/clusterd/older"
@@ -13,33 +18,49 @@ DAEMON = {"clusterd/clusterd": "/usr/sbin/clusterd"}
 AGENTS = {f"agents/{name}": f"/usr/lib/ocf/resource.d/clusterd/{name}" for name in ("VirtualMachine", "SharedVolume")}
 
 
-def build(lab, name, targets, *options, source=SOURCE):
+def skip(why):
+    print(f"skipped: {why}")
+    sys.exit(77)
+
+
+def build(name, targets, *options, source=SOURCE):
     """A build of SOURCE with these options of configure; only the targets are compiled."""
-    tree = lab.build / name
+    tree = BUILD / name
     tree.mkdir(exist_ok=True)
     environment = {**os.environ, "MAKEFLAGS": ""}
-    if not (tree / "config.status").exists():
+    if not (tree / "Makefile").exists():
         subprocess.run([source / "configure", "-q", "--prefix=/usr", "--sysconfdir=/etc", "--localstatedir=/var",
                         *options], cwd=tree, check=True, env=environment)
     subprocess.run(["make", "-s", "-j2", *targets], cwd=tree, check=True, env=environment)
     return tree
 
 
-def has_released(commit=RELEASED):
-    """Whether this clone has the history for it."""
-    return subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{commit}^{{commit}}"], check=False,
-                          stderr=subprocess.DEVNULL).returncode == 0
+def build_level_1():
+    """Today's daemon, limited to feature level 1."""
+    return build("level1", DAEMON, "--with-feature-level=1")
 
 
-def build_released(lab, targets, *options, commit=RELEASED, name="released"):
-    """A tree is configured only once, so other OPTIONS need another NAME."""
-    source = lab.build / f"released-{commit}-source"
-    if not (source / "configure").exists():
+def build_released(commit):
+    """The daemon, the agents and clusterctl of a release. Skips the test if this clone lacks the commit."""
+    git = ["git", "-c", "safe.directory=*", "-C", SOURCE]
+    if subprocess.run([*git, "cat-file", "-e", f"{commit}^{{commit}}"], check=False, capture_output=True).returncode:
+        skip("this clone has no history of the released version")
+    source = BUILD / f"released-{commit}-source"
+    if not (source / "Makefile.in").exists():
         source.mkdir(exist_ok=True)
-        text = subprocess.run(["git", "-C", SOURCE, "archive", commit], check=True, capture_output=True).stdout
+        text = subprocess.run([*git, "archive", commit], check=True, capture_output=True).stdout
         subprocess.run(["tar", "-x"], cwd=source, input=text, check=True)
         subprocess.run(["./autogen.sh"], cwd=source, check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    return build(lab, f"{name}-{commit}", targets, *options, source=source)
+    return build(f"released-{commit}", [*DAEMON, *AGENTS, "clusterctl"], "CFLAGS=-O0", source=source)
+
+
+def trixie_root():
+    """A root of Debian 13 for a host of the lab. Skips the test unless this is Debian 12."""
+    if "VERSION_CODENAME=bookworm" not in pathlib.Path("/etc/os-release").read_text(encoding="utf-8"):
+        skip("the programs must be built on Debian 12 to run on both releases")
+    if not (TRIXIE / "src").exists():
+        subprocess.run([SOURCE / "tests/on", "trixie", "true"], check=True)
+    return TRIXIE
 
 
 def put(host, tree, name):

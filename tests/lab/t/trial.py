@@ -22,11 +22,13 @@ sys.path.insert(0, str(HERE.parent))
 sys.dont_write_bytecode = True
 
 from lablib import cluster, guest  # noqa: E402
+from lablib.cluster import FAILED, REFUSED, CommandFailed  # noqa: E402
 from lablib.lab import Lab  # noqa: E402
 from lablib.loop import attached  # noqa: E402
-from lablib.shell import LabError, run, wait_until  # noqa: E402
+from lablib.shell import LabError, run, timed_check, wait_until  # noqa: E402
 
-__all__ = ["Trial", "Guest", "Lab", "LabError", "check", "run", "wait_until"]
+__all__ = ["FAILED", "REFUSED", "CommandFailed", "Trial", "Guest", "Lab", "LabError", "check", "run", "timed_check",
+           "wait_until"]
 
 
 def check(condition, what):
@@ -56,6 +58,15 @@ class Guest:
             return ago is not None and ago < 1000
         wait_until(f"data passes through the connection into {self.name}", carries, 60)
         check(self.evidence(since)["connection_breaks"] == 0, f"the connection into {self.name} has not broken")
+
+    def never_paused(self, since=0):
+        """Its QEMU has neither paused nor ended since then, and the guest still ticks."""
+        wait_until(f"{self.name} ticks", self.ticking, 20)
+        stops = [entry for entry in self.lab.audit(history=True)["history"]
+                 if entry["vm"] == self.name and entry["what"] in ("stopped", "gone") and entry["time"] >= since]
+        check(not stops, f"{self.name} was never paused: {stops}")
+        seen = self.evidence(since or None)
+        timed_check(seen["longest_gap_ms"] < 1000, f"a gap under a second: {seen}")
 
     def wait_boots(self, boots, deadline_s=90):
         """Until it ticks in its BOOTSth life and has written something there; returns the evidence."""
@@ -101,6 +112,10 @@ class Trial:
     def ctl(self, *words, node="node1", **options):
         """clusterctl --json on a node, parsed."""
         return cluster.ctl(self.host(node), *words, **options)
+
+    def problems(self, code, node="node1"):
+        """The problems with this code in `status`."""
+        return [problem for problem in self.ctl("status", node=node)["problems"] if problem["code"] == code]
 
     def need_clusterd(self):
         """Skips the test when the build has none."""

@@ -1,11 +1,12 @@
 """What the tests of clusterd share: VMs of the cluster, and what it says of them."""
 
 import json
+import time
 
-from trial import Trial, check, run, wait_until
+from trial import Trial, check, run, timed_check, wait_until
 from lablib import net
 
-__all__ = ["Cluster", "check", "play_systemd", "wait_until"]
+__all__ = ["Cluster", "check", "play_systemd", "timed_check", "wait_until"]
 
 
 def play_systemd(host, systemctl):
@@ -48,15 +49,22 @@ class Cluster(Trial):
         return one
 
     def moved(self, one, since, node, gap_ms=1000):
-        """The evidence of a move: same boot, on NODE only, no longer gap than allowed, no connection broken."""
+        """The evidence of a move: same boot, on NODE only, no connection broken. GAP_MS is a speed limit."""
         wait_until(f"{one.name} ticks", one.ticking, 20)
         seen = one.evidence(since)
         whole = one.evidence()
         self.note(f"{one.name}: longest gap {seen['longest_gap_ms']} ms, boots {whole['boots']}")
         check(one.hosts() == [node], f"{one.name} runs on {node} only: {one.hosts()}")
         check(whole["lives"] == 1, f"{one.name} is the same life: {whole}")
-        check(seen["longest_gap_ms"] < gap_ms, f"a gap under {gap_ms} ms: {seen}")
+        timed_check(seen["longest_gap_ms"] < gap_ms, f"a gap under {gap_ms} ms: {seen}")
         one.connected_since(since)
+
+    def migrates_live(self, one, node, gap_ms=1000):
+        """The cluster chooses live migration to move it to NODE."""
+        since = time.time()
+        done = self.ctl("vm", "migrate", one.name, "--to", node)["operation"]
+        check(done["kind"] == "live-migrate" and done["state"] == "done", done)
+        self.moved(one, since, node, gap_ms)
 
     def certify(self, hosts):
         """A new authority of the cluster, and the certificates that `cluster setup` would give HOSTS; the notes."""

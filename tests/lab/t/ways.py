@@ -2,7 +2,7 @@
 
 import time
 
-from trial import LabError
+from trial import CommandFailed
 from vms import check, wait_until
 
 # There is no sshd in the lab. What ssh would start at the other end, virt-ssh-helper, hands all on to libvirt's socket:
@@ -112,7 +112,7 @@ def refused(t, one, target, *words):
     node, = one.hosts()
     try:
         t.ctl("vm", "migrate", one.name, "--to", target, "--live")
-    except LabError as error:
+    except CommandFailed as error:
         t.note(f"refused: {error}")
         check(all(word in str(error) for word in words), f"it says {words}: {error}")
     else:
