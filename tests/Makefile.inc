@@ -1,4 +1,5 @@
 EXTRA_DIST += tests/lint tests/lint.old tests/on tests/packages tests/prepare tests/quickstart tests/run tests/documents tests/example tests/includes tests/protocol
+EXTRA_DIST += tests/long tests/record
 EXTRA_DIST += tests/changed tests/dialect tests/tarball tests/hints.py tests/hints.txt tests/requirements.md
 TESTS += tests/dialect tests/documents tests/example tests/hints.py tests/includes tests/protocol
 
@@ -8,6 +9,7 @@ include tests/scenarios/Makefile.inc
 include tests/sim/Makefile.inc
 include tests/mutants/Makefile.inc
 include tests/lab/Makefile.inc
+include tests/runner/Makefile.inc
 include tests/hosts/Makefile.inc
 include tests/agents/Makefile.inc
 include tests/replica/Makefile.inc

@@ -43,7 +43,7 @@ tests_agents_test_channel_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_L
 agent_fuzzers = tests/agents/fuzz_state tests/agents/fuzz_kept tests/agents/fuzz_qemu tests/agents/fuzz_drbd \
 	tests/agents/fuzz_growing tests/agents/fuzz_volume_id tests/agents/fuzz_rbd_lock tests/agents/fuzz_qcow2
 noinst_PROGRAMS += $(agent_fuzzers)
-EXTRA_DIST += tests/agents/run tests/agents/corpus tests/agents/hosts.py \
+EXTRA_DIST += tests/agents/run tests/agents/one tests/agents/corpus tests/agents/hosts.py \
 	tests/agents/t_contract.py \
 	tests/agents/t_copy.py \
 	tests/agents/t_firmware.py \

@@ -4,7 +4,6 @@ import contextlib
 import fcntl
 import os
 import subprocess
-import sys
 import time
 
 
@@ -24,15 +23,6 @@ def run(*command, prefix=(), check=True, deadline_s=30, **options):
     if check and done.returncode != 0:
         raise LabError(f"{' '.join(map(str, command))}: exit {done.returncode}: {done.stderr.strip() or done.stdout.strip()}")
     return done
-
-
-def chosen(tests, words):
-    """Of TESTS, a dictionary by name, those that the command line's WORDS want: all, every Nth (--slice K/N), or by name."""
-    if words[:1] == ["--slice"] and len(words) == 2:
-        first, step = map(int, words[1].split("/"))
-        return list(tests.values())[first % step::step]
-    found = [test for name, test in tests.items() if not words or any(word in name for word in words)]
-    return found or sys.exit(f"no test {' '.join(words)}; there are: {' '.join(tests)}")
 
 
 def timed_check(condition, *what):

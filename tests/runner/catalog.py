@@ -1,0 +1,112 @@
+"""The slow tests: how to run each one, and which files it depends on."""
+
+import ast
+import dataclasses
+import re
+
+from . import build
+from .sources import TOP, with_imports
+
+NO_DOCS = ["!*.md", "!*.8"]
+PRODUCT = ["configure.ac", "Makefile.am", "clusterd", "agents", "cli", "xml", "packaging"]
+LAB = [*PRODUCT, *NO_DOCS, *(f"tests/lab/{name}" for name in "Makefile.inc guest host lab lablib standin".split())]
+SIMULATORS = ["configure.ac", "Makefile.am", "clusterd", "tests/sim", "!tests/sim/RECORD", *NO_DOCS]
+CODE = [*PRODUCT, *NO_DOCS, "tests", "!tests/lab/t/*", "!tests/hosts/*", "!tests/agents/*.py", "!*/RECORD"]
+HOSTS = [*PRODUCT, "!*/README.md", "autogen.sh", "debian", "docs/install.md", "tests/hosts", "tests/on",
+         "tests/prepare", "tests/packages", "tests/lab", "!tests/lab/t/*"]
+EVERYTHING = ["."]
+KERNEL = "lablib.guest.kernel()"
+
+SANITIZED = ". tests/fuzz/build && make -C build/fuzz -s -j2"
+SIM = "build/run/tests/sim/sim"
+# The other parts of `tests/run --long`: name, a rough guess of the minutes, inputs, command.
+PARTS = [
+    ("lint", 30, [*PRODUCT, *NO_DOCS, "tests", "autogen.sh", ".clang-format", ".clang-tidy"], "tests/lint"),
+    ("tarball", 1, EVERYTHING, "tests/tarball"),
+    ("distcheck", 20, EVERYTHING, "cd build/run && make -s -j2 distcheck "
+     "DISTCHECK_CONFIGURE_FLAGS=$(./config.status --config | grep -o -e --enable-werror)"),
+    ("check", 20, EVERYTHING, f"{SANITIZED} check SIM_SEEDS=60"),
+    ("fuzz", 15, CODE, "tests/fuzz/run 8"),
+    ("damage", 15, CODE, f"{SANITIZED} tests/faults/damage && build/fuzz/tests/faults/damage"),
+    ("faults", 120, CODE, f"{SANITIZED} tests/faults/faults && build/fuzz/tests/faults/faults --all"),
+    ("sim", 180, SIMULATORS, f"{SIM} --seeds $SEED..$((SEED + 49999))"),
+    ("paths", 30, SIMULATORS, f"{SIM} --paths '*' --seeds 1..6"),
+    ("sim64", 15, SIMULATORS, f"ulimit -v 2000000; {SIM} --nodes 64 --vms 128 --seeds $SEED..$((SEED + 19))"),
+    ("journal", 45, SIMULATORS, "build/run/tests/sim/jsim --seeds $SEED..$((SEED + 99999))"),
+    ("mutants", 180, CODE, "tests/mutants/check --jobs 2"),
+    ("flips", 10, CODE, "make -C build/run -s -j2 tests/unit/test_store_damage && "
+     "FLIP_STEP=7 build/run/tests/unit/test_store_damage"),
+    ("kills", 10, CODE, "for one in store_killed cycle backup; do make -C build/run -s -j2 tests/replica/test_$one && "
+     "build/run/tests/replica/test_$one all || exit 1; done"),
+    ("cockpit", 3, [*LAB, "tests/cockpit", "tests/cli", "tests/lab/t/trial.py", "tests/lab/t/vms.py"],
+     "tests/cockpit/run"),
+    ("hosts", 15, HOSTS, "tests/hosts/run"),
+    ("hosts-machines", 45, HOSTS, "tests/hosts/run --machines"),
+    *((f"hosts-{name}", 30, HOSTS, f"tests/hosts/t_{name}")
+      for name in "watchdog setup update storage warm guests mixed".split()),
+    ("hosts-kvm", 75, HOSTS, "tests/hosts/t_kvm"),
+    ("storage", 45, HOSTS, "tests/hosts/t_matrix --release trixie"),
+    ("models", 60, ["tests/models", *NO_DOCS], "tests/models/run --long"),
+]
+
+
+@dataclasses.dataclass
+class Test:
+    name: str
+    command: str  # for sh, at the top of the tree
+    inputs: list[str]
+    deadline_s: int
+    guessed_s: float  # its duration, until the record knows it
+    alone: bool = True
+    long: bool = False
+    preparations: tuple[str, ...] = ()  # Python calls in tests/lab/t, run before the deadline starts
+    position: int | None = None  # of an agent test: they share a lab, in which they run in this order
+
+    def hash(self, snapshot):
+        return snapshot.hash(self.inputs, self.command, *build.environment())
+
+
+def _lab_test(path):
+    def marks(pattern):
+        return re.findall(f"^# {pattern}$", path.read_text(encoding="utf-8"), re.MULTILINE)
+
+    script = f"tests/lab/t/{path.name}"
+    inputs = [*LAB, "!cli/cockpit/*", *with_imports(script, ["tests/lab/t", "tests/cockpit"])]
+    deadline_s = int((marks(r"deadline: (\d+)") or [300])[0])
+    return Test(f"lab/{path.name}", script, inputs, deadline_s, deadline_s / 4, alone=bool(marks("alone")),
+                long=bool(marks("long")), preparations=(KERNEL, *marks("prepare: (.+)")))
+
+
+def lab_tests():
+    return [_lab_test(path) for path in sorted((TOP / "tests/lab/t").iterdir())
+            if re.fullmatch(r"[a-z]+-[a-z0-9-]+", path.name)]
+
+
+def agent_tests():
+    tests = []
+    for path in sorted((TOP / "tests/agents").glob("t_*.py")):
+        modules = with_imports(f"tests/agents/{path.name}", ["tests/agents"])
+        inputs = [*LAB, "!cli/cockpit/*", "tests/agents/one", *modules]
+        for node in ast.parse(path.read_bytes(), str(path)).body:
+            if "test" in map(ast.unparse, getattr(node, "decorator_list", [])):
+                name = f"{path.stem}.{node.name}"
+                tests.append(Test(f"agents/{name}", f"tests/agents/one {name}", inputs, 900, 20,
+                                  preparations=(KERNEL,), position=len(tests)))
+    return tests
+
+
+def every_test():
+    parts = [Test(f"long/{name}", command, inputs, 36000, 60 * minutes) for name, minutes, inputs, command in PARTS]
+    return lab_tests() + agent_tests() + parts
+
+
+def by_name(tests, words):
+    """For each word, the test of that name, or else all whose name contains it. A LookupError if there is none."""
+    names = set()
+    for word in words:
+        found = ([test.name for test in tests if word in (test.name, test.name.partition("/")[2])] or
+                 [test.name for test in tests if word in test.name])
+        if not found:
+            raise LookupError(f"no test has '{word}' in its name\nhint: tests/record --all lists the tests")
+        names.update(found)
+    return [test for test in tests if test.name in names]
