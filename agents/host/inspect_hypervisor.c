@@ -498,15 +498,6 @@ static void add_feature(const char *text, void *list)
     append_text(list, text);
 }
 
-/* Owned by the caller. */
-static struct json_object *features_of(virConnectPtr conn, const char *cpu)
-{
-    struct json_object *list = json_object_new_array();
-
-    cpu_features(conn, has_kvm ? "kvm" : NULL, cpu, add_feature, list);
-    return list;
-}
-
 struct models {
     virConnectPtr conn;
     struct json_object *found; /* {"NAME": number of its features} */
@@ -515,12 +506,10 @@ struct models {
 static void add_model(const char *name, void *x)
 {
     struct models *m = x;
-    AUTO_JSON struct json_object *features = NULL;
-    char cpu[256];
+    CLEANUP(cpu_words_fini) struct cpu_words features = {.count = 0};
 
-    (void)snprintf(cpu, sizeof cpu, "<cpu mode='custom' match='exact'><model>%s</model></cpu>", name);
-    features = features_of(m->conn, cpu);
-    put_int(m->found, name, (int64_t)json_object_array_length(features));
+    cpu_model_features(m->conn, has_kvm ? "kvm" : NULL, name, &features);
+    put_int(m->found, name, (int64_t)features.count);
 }
 
 /* Owned by the caller. */
@@ -541,7 +530,7 @@ static int ask_cpu_models(void)
     AUTO_JSON struct json_object *o = json_object_new_object();
     struct models models = {.found = json_object_new_object()};
     AUTO_FREE char *capabilities = NULL;
-    AUTO_FREE char *cpu = NULL;
+    CLEANUP(cpu_fini) struct cpu host = {.phys_bits = 0};
 
     if (virt_open("qemu:///system", false, &models.conn, NULL) != RC_OK) {
         return 1;
@@ -550,12 +539,15 @@ static int ask_cpu_models(void)
     if (capabilities == NULL) {
         return 1;
     }
-    cpu = cpu_of_host(capabilities);
-    if (cpu != NULL) {
-        put_json(o, "features", features_of(models.conn, cpu));
+    if (cpu_read_host(models.conn, has_kvm ? "kvm" : NULL, &host)) {
+        struct json_object *features = json_object_new_array();
+
+        for (size_t i = 0; i < host.features.count; i++) {
+            add_feature(host.features.word[i], features);
+        }
+        put_json(o, "features", features);
     }
-    cpu_find(capabilities, "/domainCapabilities/cpu/mode[@name='custom']/model[@usable='yes']", add_model,
-             &models);
+    cpu_find(capabilities, CPU_USABLE_MODELS, add_model, &models);
     put_json(o, "models", models.found);
     put_json(o, "machines", machine_types(models.conn));
     (void)puts(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN));

@@ -1,6 +1,7 @@
 libagents_a_SOURCES += \
 	agents/vm/cause.c agents/vm/cause.h \
 	agents/vm/cpu.c agents/vm/cpu.h \
+	agents/vm/cpu_cluster.c agents/vm/cpu_cluster.h \
 	agents/vm/offers.c agents/vm/offers.h \
 	agents/vm/host_dependencies.c agents/vm/host_dependencies.h \
 	agents/vm/inventory.c agents/vm/inventory.h \

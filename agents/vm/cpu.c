@@ -6,10 +6,49 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/rc.h"
 #include "domain/xml_read.h"
 
 #define X(text) ((const xmlChar *)(text))
+
+#define REQUIRED_FEATURES "/cpu/feature[not(@policy) or @policy='require' or @policy='force']/@name"
+#define DISABLED_FEATURES "/cpu/feature[@policy='disable' or @policy='forbid']/@name"
+
+/* ---- sets of names ---- */
+
+bool cpu_words_have(const struct cpu_words *words, const char *word)
+{
+    for (size_t i = 0; i < words->count; i++) {
+        if (strcmp(words->word[i], word) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void cpu_words_add(const char *word, void *words)
+{
+    struct cpu_words *set = words;
+
+    if (set->count == CPU_WORDS_MAX || cpu_words_have(set, word)) {
+        return;
+    }
+    set->word[set->count] = strdup(word);
+    set->count += set->word[set->count] != NULL;
+}
+
+void cpu_words_fini(struct cpu_words *words)
+{
+    while (words->count > 0) {
+        free(words->word[--words->count]);
+    }
+}
+
+void cpu_fini(struct cpu *cpu)
+{
+    cpu_words_fini(&cpu->features);
+}
+
+/* ---- libvirt's XML ---- */
 
 void cpu_find(const char *xml, const char *path, void (*each)(const char *text, void *ctx), void *ctx)
 {
@@ -30,59 +69,228 @@ void cpu_find(const char *xml, const char *path, void (*each)(const char *text, 
     xmlFreeDoc(doc);
 }
 
+struct text_buffer {
+    char *text;
+    size_t size;
+};
+
+static void copy_text(const char *text, void *ctx)
+{
+    const struct text_buffer *out = ctx;
+
+    (void)snprintf(out->text, out->size, "%s", text);
+}
+
+void cpu_find_text(const char *xml, const char *path, char *out, size_t size)
+{
+    out[0] = '\0';
+    cpu_find(xml, path, copy_text, &(struct text_buffer){out, size});
+}
+
+static bool matches(const char *xml, const char *path)
+{
+    char text[2];
+
+    cpu_find_text(xml, path, text, sizeof text);
+    return text[0] != '\0';
+}
+
+/* Returns 0 if the XPath selects no plausible number of address bits. */
+static unsigned find_bits(const char *xml, const char *path)
+{
+    char text[8];
+    unsigned long bits;
+
+    cpu_find_text(xml, path, text, sizeof text);
+    bits = strtoul(text, NULL, 10);
+    return bits <= 64 ? (unsigned)bits : 0;
+}
+
 void cpu_features(virConnectPtr conn, const char *type, const char *cpu,
                   void (*each)(const char *text, void *ctx), void *ctx)
 {
-    char *all = virConnectBaselineHypervisorCPU(conn, NULL, NULL, NULL, type, &cpu, 1,
-                                                VIR_CONNECT_BASELINE_CPU_EXPAND_FEATURES);
+    AUTO_FREE char *expanded = virConnectBaselineHypervisorCPU(conn, NULL, NULL, NULL, type, &cpu, 1,
+                                                               VIR_CONNECT_BASELINE_CPU_EXPAND_FEATURES);
 
-    if (all != NULL) {
-        cpu_find(all, "/cpu/feature[not(@policy) or @policy='require']/@name", each, ctx);
+    if (expanded != NULL) {
+        cpu_find(expanded, REQUIRED_FEATURES, each, ctx);
     }
-    free(all);
 }
 
-char *cpu_of_host(const char *capabilities)
+void cpu_model_features(virConnectPtr conn, const char *type, const char *model, struct cpu_words *out)
 {
-    const char *begin = strstr(capabilities, "<mode name='host-model'"),
-               *inner = begin != NULL ? strstr(begin, "<model") : NULL,
-               *end = begin != NULL ? strstr(begin, "</mode>") : NULL;
-    char *cpu = NULL;
+    char cpu[256];
 
-    if (inner == NULL || end == NULL || inner > end ||
-        asprintf(&cpu, "<cpu>%.*s</cpu>", (int)(end - inner), inner) < 0) {
+    (void)snprintf(cpu, sizeof cpu, "<cpu mode='custom' match='exact'><model>%s</model></cpu>", model);
+    cpu_features(conn, type, cpu, cpu_words_add, out);
+}
+
+/* Returns a <cpu> element (owned by the caller) with the text from `first` to `end`, inside the element that
+ * begins with `start`. NULL if the document has no such text. */
+static char *extract_cpu(const char *xml, const char *start, const char *first, const char *end)
+{
+    const char *element = xml != NULL ? strstr(xml, start) : NULL;
+    const char *from = element != NULL ? strstr(element, first) : NULL;
+    const char *to = element != NULL ? strstr(element, end) : NULL;
+    char *cpu;
+
+    if (from == NULL || to == NULL || from > to) {
         return NULL;
     }
-    return cpu;
+    return asprintf(&cpu, "<cpu>%.*s</cpu>", (int)(to - from), from) >= 0 ? cpu : NULL;
 }
 
-int cpu_set_model(struct domain *d, const char *model)
+/* ---- hosts and guests ---- */
+
+bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host)
 {
-    static const char *const kept[] = {"topology", "numa", "cache"};
-    xmlNode *root = xmlDocGetRootElement(d->tree), *old = xml_child(root, "cpu", true),
-            *cpu = xmlNewDocNode(d->tree, NULL, X("cpu"), NULL),
-            *named = cpu != NULL ? xmlNewTextChild(cpu, NULL, X("model"), X(model)) : NULL;
+    AUTO_FREE char *for_domains = virConnectGetDomainCapabilities(conn, NULL, NULL, NULL, type, 0);
+    AUTO_FREE char *model = extract_cpu(for_domains, "<mode name='host-model'", "<model", "</mode>");
+    AUTO_FREE char *capabilities = NULL;
 
-    if (named == NULL) {
-        xmlFreeNode(cpu);
-        return RC_NO_MEMORY;
+    if (model == NULL) {
+        return false;
     }
-    (void)xmlSetProp(cpu, X("mode"), X("custom"));
-    (void)xmlSetProp(cpu, X("match"), X("exact"));
-    (void)xmlSetProp(cpu, X("check"), X("partial")); /* a host that lacks some of it refuses the VM */
-    (void)xmlSetProp(named, X("fallback"), X("forbid"));
-    for (size_t i = 0; i < sizeof kept / sizeof *kept && old != NULL; i++) {
-        xmlNode *n = xml_child(old, kept[i], true);
+    cpu_features(conn, type, model, cpu_words_add, &host->features);
+    if (matches(for_domains, "/domainCapabilities/domain[.='kvm']")) { /* emulation needs no address bits */
+        capabilities = virConnectGetCapabilities(conn);
+    }
+    if (capabilities != NULL) {
+        host->phys_bits = find_bits(capabilities, "/capabilities/host/cpu/maxphysaddr/@bits");
+    }
+    return host->features.count > 0;
+}
 
-        if (n != NULL) {
-            xmlUnlinkNode(n);
-            (void)xmlAddChild(cpu, n);
+static bool passes_host_through(const char *cpu_xml)
+{
+    return matches(cpu_xml, "/cpu/@mode[.='host-passthrough' or .='maximum']");
+}
+
+/* A host-passthrough guest has all of its host's features, except those that its definition disables. QEMU
+ * also hides invtsc unless the definition asks for it, because it prevents migration. */
+static void add_host_features(const char *cpu_xml, const struct cpu *host, struct cpu *guest)
+{
+    CLEANUP(cpu_words_fini) struct cpu_words hidden = {.count = 0};
+
+    cpu_find(cpu_xml, DISABLED_FEATURES, cpu_words_add, &hidden);
+    if (!matches(cpu_xml, "/cpu/@migratable[.='off'] | " REQUIRED_FEATURES "[.='invtsc']")) {
+        cpu_words_add("invtsc", &hidden);
+    }
+    for (size_t i = 0; i < host->features.count; i++) {
+        if (!cpu_words_have(&hidden, host->features.word[i])) {
+            cpu_words_add(host->features.word[i], &guest->features);
         }
     }
-    if (old != NULL) {
-        xmlFreeNode(xmlReplaceNode(old, cpu));
-    } else {
-        (void)xmlAddChild(root, cpu);
+}
+
+/*
+ * The live XML lists what QEMU has enabled. That can include features which no host lists, because QEMU
+ * enables them only for a model or a topology: topoext on EPYC, and ht. They say nothing about the target,
+ * and would keep the guest off identical hosts. libvirt still checks them when the guest arrives.
+ */
+static void add_model_features(virConnectPtr conn, const struct domain *live, const struct cpu *host,
+                               struct cpu *guest)
+{
+    CLEANUP(cpu_words_fini) struct cpu_words enabled = {.count = 0};
+
+    cpu_features(conn, live->type, live->cpu_xml, cpu_words_add, &enabled);
+    for (size_t i = 0; i < enabled.count; i++) {
+        if (cpu_words_have(&host->features, enabled.word[i])) {
+            cpu_words_add(enabled.word[i], &guest->features);
+        }
     }
-    return domain_renew(d);
+}
+
+/* QEMU gives a host-passthrough guest its host's address bits, unless the definition sets a number. */
+static bool takes_host_bits(const char *cpu_xml)
+{
+    if (matches(cpu_xml, "/cpu/maxphysaddr/@mode")) {
+        return matches(cpu_xml, "/cpu/maxphysaddr/@mode[.='passthrough']");
+    }
+    return passes_host_through(cpu_xml);
+}
+
+bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct cpu *host, struct cpu *guest)
+{
+    if (passes_host_through(live->cpu_xml)) {
+        guest->from_host = true;
+        add_host_features(live->cpu_xml, host, guest);
+    } else if (live->cpu[0] != '\0') {
+        add_model_features(conn, live, host, guest);
+    }
+    if (takes_host_bits(live->cpu_xml)) {
+        unsigned limit = find_bits(live->cpu_xml, "/cpu/maxphysaddr/@limit");
+
+        guest->from_host = true;
+        guest->phys_bits = limit != 0 && limit < host->phys_bits ? limit : host->phys_bits;
+    }
+    return guest->features.count > 0;
+}
+
+static void append_name(char *out, size_t size, const char *name)
+{
+    size_t len = strlen(out);
+
+    (void)snprintf(out + len, size - len, "%s%s", len > 0 ? ", " : "", name);
+}
+
+bool cpu_list_missing(const struct cpu *guest, const struct cpu *host, char *out, size_t size)
+{
+    out[0] = '\0';
+    if (host->phys_bits != 0 && guest->phys_bits > host->phys_bits) {
+        (void)snprintf(out, size, "%u physical address bits", guest->phys_bits);
+    }
+    for (size_t i = 0; i < guest->features.count; i++) {
+        if (!cpu_words_have(&host->features, guest->features.word[i])) {
+            append_name(out, size, guest->features.word[i]);
+        }
+    }
+    return out[0] != '\0';
+}
+
+/* Without the attribute, libvirt checks the CPU only of KVM domains. */
+static bool is_checked_at_start(const struct domain *d)
+{
+    if (matches(d->cpu_xml, "/cpu/@check")) {
+        return !matches(d->cpu_xml, "/cpu/@check[.='none']");
+    }
+    return strcmp(d->type, "kvm") == 0;
+}
+
+static bool is_model_usable(virConnectPtr conn, const struct domain *d)
+{
+    CLEANUP(cpu_words_fini) struct cpu_words usable = {.count = 0};
+    AUTO_FREE char *capabilities = virConnectGetDomainCapabilities(conn, NULL, NULL, NULL, d->type, 0);
+
+    if (capabilities != NULL) {
+        cpu_find(capabilities, CPU_USABLE_MODELS, cpu_words_add, &usable);
+    }
+    return cpu_words_have(&usable, d->cpu);
+}
+
+/*
+ * libvirt's comparison calls refuse guests that start and lack nothing, because its idea of a model differs
+ * from QEMU's. At a start, libvirt also accepts the features of the physical CPU, such as EPYC's monitor.
+ * Without its check, every model that QEMU calls usable starts, such as qemu64 (with svm) on Intel.
+ */
+bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *out, size_t size)
+{
+    CLEANUP(cpu_fini) struct cpu host = {.phys_bits = 0};
+    CLEANUP(cpu_fini) struct cpu guest = {.phys_bits = 0};
+    AUTO_FREE char *capabilities = NULL;
+    AUTO_FREE char *physical = NULL;
+
+    if (d->cpu[0] == '\0' || !cpu_read_host(conn, d->type, &host)) {
+        return false;
+    }
+    if (!is_checked_at_start(d) && is_model_usable(conn, d)) {
+        cpu_model_features(conn, d->type, d->cpu, &host.features);
+    }
+    capabilities = virConnectGetCapabilities(conn);
+    physical = extract_cpu(capabilities, "<cpu>", "<arch", "</cpu>");
+    if (physical != NULL && strcmp(d->type, "kvm") == 0) {
+        cpu_features(conn, d->type, physical, cpu_words_add, &host.features);
+    }
+    cpu_features(conn, d->type, d->cpu_xml, cpu_words_add, &guest.features);
+    return cpu_list_missing(&guest, &host, out, size);
 }

@@ -1,24 +1,60 @@
 /*
- * cpu.h - what processors offer to guests and what VMs use of them, as libvirt names it.
+ * cpu.h - the CPU features that a host offers to guests and that a guest uses, by libvirt's names (REQ-L9).
+ *
+ * libvirt expands each CPU model into its features. The sets are compared here, because libvirt's comparison
+ * cannot answer for a running guest: it ignores host-passthrough, and it rejects an EPYC guest on the guest's
+ * own host (see cpu_read_guest()).
  */
 #ifndef CLUSTERD_AGENTS_CPU_H
 #define CLUSTERD_AGENTS_CPU_H
 
 #include <libvirt/libvirt.h>
 
+#include "common/cleanup.h"
 #include "domain/domain.h"
 
-/* Calls each with the text of every element or attribute that the path finds. */
+#define CPU_WORDS_MAX     1024
+#define CPU_USABLE_MODELS "/domainCapabilities/cpu/mode[@name='custom']/model[@usable='yes']"
+
+/* A set of names. Initialize it with zeros. */
+struct cpu_words {
+    char *word[CPU_WORDS_MAX]; /* owned */
+    size_t count;
+};
+
+/* `words` is a struct cpu_words, so that this function can be a callback of cpu_find(). */
+void cpu_words_add(const char *word, void *words);
+bool cpu_words_have(const struct cpu_words *words, const char *word);
+void cpu_words_fini(struct cpu_words *words);
+
+/* A host's or a guest's CPU. Initialize it with zeros. */
+struct cpu {
+    struct cpu_words features;
+    unsigned phys_bits; /* physical address bits; 0: unknown, or a guest's do not depend on its host */
+    bool from_host;     /* the guest takes its features or address bits from each host that it moves to */
+};
+
+void cpu_fini(struct cpu *cpu);
+
+/* Calls `each` with the text of every element or attribute that the XPath selects. */
 void cpu_find(const char *xml, const char *path, void (*each)(const char *text, void *ctx), void *ctx);
-/* The same with all features of a <cpu>, those that its model stands for included. type: the VM's; NULL:
- * libvirt's default. */
+/* Copies the text that the XPath selects; "" if it selects nothing. */
+void cpu_find_text(const char *xml, const char *path, char *out, size_t size);
+/* Calls `each` with every feature of a <cpu> element, including those of its model. `type` is the domain
+ * type, or NULL for libvirt's default. */
 void cpu_features(virConnectPtr conn, const char *type, const char *cpu,
                   void (*each)(const char *text, void *ctx), void *ctx);
-/* All that the host offers as a <cpu>, by libvirt's domain capabilities; owned by the caller. NULL: it does
- * not say. */
-char *cpu_of_host(const char *capabilities);
-/* The domain gets this model, and nothing else of its <cpu> than how many there are and where. RC_OK or
- * RC_NO_MEMORY. */
-int cpu_set_model(struct domain *d, const char *model);
+/* The same for a named model. */
+void cpu_model_features(virConnectPtr conn, const char *type, const char *model, struct cpu_words *out);
+
+/* Reads what the host offers to domains of this type (NULL: the default). False if libvirt does not say. */
+bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host);
+/* Reads what a running guest can see. `live` is its live XML, and `host` the CPU of the host that it runs
+ * on. False if libvirt does not say. */
+bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct cpu *host, struct cpu *guest);
+/* Lists what the guest needs and the host lacks, separated by commas. False if nothing is missing. */
+bool cpu_list_missing(const struct cpu *guest, const struct cpu *host, char *out, size_t size);
+/* The same for a cold start of the definition on this host. */
+bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *out, size_t size);
 
 #endif

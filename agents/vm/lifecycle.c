@@ -23,7 +23,7 @@
 #include "domain/domain.h"
 #include "domain/xml_read.h"
 #include "vm/action.h"
-#include "vm/cpu.h"
+#include "vm/cpu_cluster.h"
 #include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/images.h"
@@ -247,7 +247,8 @@ static int start(struct action *a)
         rc = vm_check_needs();
         rc = rc == OCF_SUCCESS && (chain_name(&vm.domain) != RC_OK || io_error_pauses(&vm.domain) != RC_OK ||
                                    (*ocf_get("cpu_model") != '\0' &&
-                                    cpu_set_model(&vm.domain, ocf_get("cpu_model")) != RC_OK))
+                                    cpu_use_cluster_model(a->conn, &vm.domain, ocf_get("cpu_model"),
+                                                          ocf_get("cpu_flags")) != RC_OK))
                  ? ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name)
                  : rc;
         rc = rc == OCF_SUCCESS ? vm_lock_disks() : rc;

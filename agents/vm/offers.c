@@ -110,6 +110,10 @@ void offers_collect(const char *capabilities, const char *root, struct buf *out)
     cpu_find(capabilities, GUEST "[domain/@type='qemu']/@name", put, &(struct key){out, "guest", "/qemu"});
     cpu_find(capabilities, GUEST PACKAGED "[@name=/capabilities/host/cpu/arch]/machine", put,
              &(struct key){out, "machine", NULL});
+    cpu_find(capabilities, "/capabilities/host/cpu/maxphysaddr/@bits", put,
+             &(struct key){out, "phys-bits", NULL});
+    cpu_find(capabilities, "/capabilities/host/cpu/counter[@name='tsc'][@scaling='no']/@frequency", put,
+             &(struct key){out, "fixed-tsc", NULL});
     for (size_t i = 0; i < sizeof links / sizeof *links; i++) {
         (void)snprintf(path, sizeof path, "%s%s", root, links[i]);
         if (access(path, X_OK) == 0) {

@@ -17,6 +17,7 @@
 #include "domain/features.h"
 #include "domain/needs.h"
 #include "vm/action.h"
+#include "vm/cpu.h"
 #include "vm/host_dependencies.h"
 #include "vm/images.h"
 #include "volume/volume.h"
@@ -434,6 +435,7 @@ static int check_cpu(virConnectPtr conn)
     const struct domain *d = &vm.domain;
     char **models = NULL;
     bool known = false;
+    char missing[160];
     int n;
 
     if (!*d->cpu) {
@@ -454,15 +456,14 @@ static int check_cpu(virConnectPtr conn)
                         "cpu-models %s",
                         vm.name, d->cpu, d->arch);
     }
-    n = virConnectCompareHypervisorCPU(conn, *d->emulator ? d->emulator : NULL, d->arch, NULL, d->type,
-                                       d->cpu_xml, 0);
-    if (n == VIR_CPU_COMPARE_INCOMPATIBLE) {
-        return ocf_fail(OCF_ERR_INSTALLED,
-                        "VM '%s': this host does not support CPU model '%s'; choose a model that all nodes "
-                        "support (see virsh hypervisor-cpu-baseline)",
-                        vm.name, d->cpu);
+    if (cpu_prevents_start(conn, d, missing, sizeof missing)) {
+        return ocf_fail(
+            OCF_ERR_INSTALLED,
+            "VM '%s': this host does not support CPU model '%s' (missing: %s); choose a model that "
+            "all nodes support (see virsh hypervisor-cpu-baseline)",
+            vm.name, d->cpu, missing);
     }
-    return n == VIR_CPU_COMPARE_ERROR ? vm_fail("compare this host's CPU with the CPU of") : OCF_SUCCESS;
+    return OCF_SUCCESS;
 }
 
 static int check_libvirt(void)

@@ -1,7 +1,8 @@
 /*
- * processors.c - which features this host's QEMU can offer to guests, which CPU models it has for them, and
- * which features the VMs in `vms` use. It prints lists of words, a few at a time, and then whose they are.
- * It also prints the host's offers (domain/features.h), and each VM's machine type.
+ * processors.c - the action `processors`: reports this host's CPU features, CPU models and other offers
+ * (domain/features.h), and the CPU features and machine type of each VM in the parameter `vms`.
+ *
+ * A list is printed on several lines, followed by a line that names its owner, and by `end`.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,217 +14,198 @@
 #include "vm/cpu.h"
 #include "vm/offers.h"
 
-#define WORDS_MAX 1024
 #define LINE_SIZE 800 /* clusterd cuts longer lines */
 #define SPARE_MS  300
-#define MODELS    "/domainCapabilities/cpu/mode[@name='custom']/model[@usable='yes']"
+#define MODELS    CPU_USABLE_MODELS "[not(@deprecated='yes')]"
 
-struct words {
-    char *v[WORDS_MAX]; /* owned */
-    size_t n;
+struct host {
+    virConnectPtr conn;
+    char *capabilities; /* owned; the domain capabilities */
+    char type[32];      /* the default domain type */
+    struct cpu cpu;
+    struct buf offers;
 };
 
-static void add(const char *text, void *ctx)
-{
-    struct words *w = ctx;
-
-    if (w->n < WORDS_MAX && (w->v[w->n] = strdup(text)) != NULL) {
-        w->n++;
-    }
-}
-
-static void clear(struct words *w)
-{
-    while (w->n > 0) {
-        free(w->v[--w->n]);
-    }
-}
-
-static int by_name(const void *a, const void *b)
+static int compare_words(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-static void print(const char *key, struct words *w)
+/* The core expects sorted lists. */
+static void print_words(const char *key, struct cpu_words *words)
 {
     size_t len = 0;
 
-    qsort(w->v, w->n, sizeof *w->v, by_name);
-    for (size_t i = 0; i < w->n; i++) {
+    qsort(words->word, words->count, sizeof *words->word, compare_words);
+    for (size_t i = 0; i < words->count; i++) {
         if (len == 0) {
             len = (size_t)printf("%s:", key);
         }
-        len += (size_t)printf(" %s", w->v[i]);
-        if (len > LINE_SIZE || i + 1 == w->n) {
+        len += (size_t)printf(" %s", words->word[i]);
+        if (len > LINE_SIZE || i + 1 == words->count) {
             (void)putchar('\n');
             len = 0;
         }
     }
 }
 
+static void print_cpu(const struct cpu *cpu)
+{
+    CLEANUP(cpu_words_fini) struct cpu_words words = {.count = 0};
+    char bits[32];
+
+    for (size_t i = 0; i < cpu->features.count; i++) {
+        cpu_words_add(cpu->features.word[i], &words);
+    }
+    if (cpu->phys_bits != 0) {
+        (void)snprintf(bits, sizeof bits, "phys-bits=%u", cpu->phys_bits);
+        cpu_words_add(bits, &words);
+    }
+    print_words("features", &words);
+}
+
 /* ---- the host ---- */
 
-static void take(const char *text, void *ctx)
+/* With KVM, another vendor's models are left out, even if QEMU could imitate them. Without KVM, AMD's are
+ * left out, because QEMU 7.2 loses such guests in a migration. */
+static void list_usable_models(const struct host *host, struct cpu_words *names)
 {
-    (void)snprintf(ctx, 32, "%s", text);
+    char vendor[32], path[256];
+
+    if (strcmp(host->type, "kvm") != 0) {
+        cpu_find(host->capabilities, MODELS "[not(@vendor='AMD')]", cpu_words_add, names);
+        return;
+    }
+    cpu_find_text(host->capabilities, "/domainCapabilities/cpu/mode[@name='host-model']/vendor", vendor,
+                  sizeof vendor);
+    (void)snprintf(path, sizeof path, MODELS "[not(@vendor) or @vendor='unknown' or @vendor='%s']", vendor);
+    cpu_find(host->capabilities, path, cpu_words_add, names);
 }
 
-static void print_models(virConnectPtr conn, const char *capabilities)
+static void print_models(const struct host *host)
 {
-    static struct words names, models, features;
-    char type[32] = "", vendor[32] = "", path[256];
+    CLEANUP(cpu_words_fini) struct cpu_words names = {.count = 0};
+    CLEANUP(cpu_words_fini) struct cpu_words models = {.count = 0};
 
-    cpu_find(capabilities, "/domainCapabilities/domain", take, type);
-    cpu_find(capabilities, "/domainCapabilities/cpu/mode[@name='host-model']/vendor", take, vendor);
-    /* A guest of one vendor's processor does not go to another's, whatever QEMU could make it believe.
-     * Without KVM QEMU 7.2 loses those of AMD that move. */
-    (void)snprintf(path, sizeof path, MODELS "[not(@vendor='AMD')]");
-    if (strcmp(type, "kvm") == 0) {
-        (void)snprintf(path, sizeof path, MODELS "[not(@vendor) or @vendor='unknown' or @vendor='%s']",
-                       vendor);
-    }
-    cpu_find(capabilities, path, add, &names);
-    for (size_t i = 0; i < names.n; i++) {
-        char cpu[256], model[128];
+    list_usable_models(host, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        CLEANUP(cpu_words_fini) struct cpu_words features = {.count = 0};
+        char model[128];
 
-        (void)snprintf(cpu, sizeof cpu, "<cpu mode='custom' match='exact'><model>%s</model></cpu>",
-                       names.v[i]);
-        cpu_features(conn, NULL, cpu, add, &features);
-        (void)snprintf(model, sizeof model, "%s=%zu", names.v[i], features.n);
-        if (features.n > 0) {
-            add(model, &models);
+        cpu_model_features(host->conn, NULL, names.word[i], &features);
+        (void)snprintf(model, sizeof model, "%s=%zu", names.word[i], features.count);
+        if (features.count > 0) {
+            cpu_words_add(model, &models);
         }
-        clear(&features);
     }
-    print("models", &models);
-    clear(&models);
-    clear(&names);
+    print_words("models", &models);
 }
 
-static void print_host(virConnectPtr conn, const char *capabilities)
+static void print_host(struct host *host)
 {
-    static struct words features;
-    AUTO_FREE char *cpu = cpu_of_host(capabilities);
-
-    if (cpu != NULL) {
-        cpu_features(conn, NULL, cpu, add, &features);
-    }
-    if (features.n > 0) { /* else libvirt knows too little of such processors */
-        print("features", &features);
-        print_models(conn, capabilities);
+    cpu_find_text(host->capabilities, "/domainCapabilities/domain", host->type, sizeof host->type);
+    if (cpu_read_host(host->conn, NULL, &host->cpu)) {
+        print_cpu(&host->cpu);
+        print_models(host);
         (void)puts("host: yes");
     }
     (void)puts("end: yes");
-    clear(&features);
 }
 
-/* offers: gets the same words as one string. */
-static void print_offers(virConnectPtr conn, struct buf *offers)
+/* Also leaves the words in host->offers, as one string. */
+static void print_offers(struct host *host)
 {
-    static struct words words;
-    AUTO_FREE char *capabilities = virConnectGetCapabilities(conn);
-    char *copy, *rest = NULL;
+    CLEANUP(cpu_words_fini) struct cpu_words words = {.count = 0};
+    AUTO_FREE char *capabilities = virConnectGetCapabilities(host->conn);
+    AUTO_FREE char *copy = NULL;
+    char *rest = NULL;
 
     if (capabilities != NULL) {
-        offers_collect(capabilities, "", offers);
+        offers_collect(capabilities, "", &host->offers);
     }
-    buf_u8(offers, 0);
-    copy = offers->failed ? NULL : strdup((const char *)offers->data);
+    buf_u8(&host->offers, 0);
+    copy = host->offers.failed ? NULL : strdup((const char *)host->offers.data);
     for (char *word = copy != NULL ? strtok_r(copy, " ", &rest) : NULL; word != NULL;
          word = strtok_r(NULL, " ", &rest)) {
-        add(word, &words);
+        cpu_words_add(word, &words);
     }
-    free(copy);
-    print("offers", &words);
+    print_words("offers", &words);
     (void)puts("end: yes");
-    clear(&words);
 }
 
 /* ---- VMs ---- */
 
-static void print_machine(const char *uuid, const char *xml, const char *offers)
+static void print_machine(const struct host *host, const char *uuid, const struct domain *live)
 {
-    CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
+    const char *offers = host->offers.failed ? "" : (const char *)host->offers.data;
     char type[OFFER_SIZE];
 
-    if (domain_load(xml, strlen(xml), "the running VM's XML", &d, NULL) == RC_OK) {
-        machine_of(d.tree, type);
-        printf("machine: %s %s\n", uuid,
-               type[0] != '\0' && offers_list_machines_of(offers, &d) ? type : MACHINE_UNCHECKED);
-    }
+    machine_of(live->tree, type);
+    printf("machine: %s %s\n", uuid,
+           type[0] != '\0' && offers_list_machines_of(offers, live) ? type : MACHINE_UNCHECKED);
 }
 
-static char *part_of(const char *xml, const char *begin, const char *end)
+/* An emulated guest on a KVM host does not use the host's CPU features, so its list is empty. */
+static void print_vm(const struct host *host, const char *uuid)
 {
-    const char *from = strstr(xml, begin), *to = from != NULL ? strstr(from, end) : NULL;
-
-    return to != NULL ? strndup(from, (size_t)(to - from) + strlen(end)) : NULL;
-}
-
-/* One that runs otherwise than this host's VMs do, as without KVM, has nothing to compare. */
-static void print_vm(virConnectPtr conn, const char *uuid, const char *capabilities, const char *offers)
-{
-    static struct words features;
-    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
+    CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
+    CLEANUP(cpu_fini) struct cpu guest = {.phys_bits = 0};
+    AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(host->conn, uuid);
     AUTO_FREE char *xml = dom != NULL ? virDomainGetXMLDesc(dom, 0) : NULL;
-    char type[32] = "", own[32] = "", mode[32] = "";
-    char *cpu = NULL;
 
-    if (xml != NULL) {
-        print_machine(uuid, xml, offers);
-        cpu_find(capabilities, "/domainCapabilities/domain", take, type);
-        cpu_find(xml, "/domain/@type", take, own);
-        cpu_find(xml, "/domain/cpu/@mode", take, mode);
+    if (xml == NULL || domain_load(xml, strlen(xml), "the running VM's XML", &live, NULL) != RC_OK) {
+        return;
     }
-    if (xml != NULL && strcmp(type, own) == 0) {
-        cpu = strcmp(mode, "custom") == 0 ? part_of(xml, "<cpu ", "</cpu>") : cpu_of_host(capabilities);
+    print_machine(host, uuid, &live);
+    if (strcmp(host->type, live.type) == 0 && !cpu_read_guest(host->conn, &live, &host->cpu, &guest)) {
+        return;
     }
-    if (cpu != NULL && mode[0] != '\0') {
-        cpu_features(conn, NULL, cpu, add, &features);
+    print_cpu(&guest);
+    if (guest.from_host) {
+        (void)puts("host_cpu: yes");
     }
-    if (features.n > 0) {
-        print("features", &features);
-        printf("vm: %s\nend: yes\n", uuid);
-    }
-    clear(&features);
-    free(cpu);
+    printf("vm: %s\nend: yes\n", uuid);
 }
 
-static int ask(void)
+static void host_fini(struct host *host)
 {
+    if (host->conn != NULL) {
+        (void)virConnectClose(host->conn);
+    }
+    free(host->capabilities);
+    cpu_fini(&host->cpu);
+    buf_fini(&host->offers);
+}
+
+static int print_report(void)
+{
+    CLEANUP(host_fini) struct host host = {.offers = BUF_INIT};
     const char *at = ocf_get("vms");
-    char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE], *capabilities;
-    CLEANUP(buf_fini) struct buf offers = BUF_INIT;
-    virConnectPtr conn;
+    char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE];
     struct err e = ERR_INIT;
 
-    if (virt_open(ocf_get("hypervisor"), false, &conn, &e) != RC_OK) {
+    if (virt_open(ocf_get("hypervisor"), false, &host.conn, &e) != RC_OK) {
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
-    print_offers(conn, &offers);
-    capabilities = virConnectGetDomainCapabilities(conn, NULL, NULL, NULL, NULL, 0);
-    if (capabilities == NULL) { /* closing the connection resets libvirt's last error */
-        int rc =
-            ocf_fail(OCF_ERR_GENERIC, "cannot get this host's CPU capabilities from libvirt: %s", virt_why());
-
-        (void)virConnectClose(conn);
-        return rc;
+    print_offers(&host);
+    host.capabilities = virConnectGetDomainCapabilities(host.conn, NULL, NULL, NULL, NULL, 0);
+    if (host.capabilities == NULL) {
+        return ocf_fail(OCF_ERR_GENERIC, "cannot get this host's CPU capabilities from libvirt: %s",
+                        virt_why());
     }
-    print_host(conn, capabilities);
+    print_host(&host);
     for (int n = 0; sscanf(at, " %36s%n", word, &n) == 1; at += n) {
         if (qemu_uuid(word, uuid)) {
-            print_vm(conn, uuid, capabilities, offers.failed ? "" : (const char *)offers.data);
+            print_vm(&host, uuid);
         }
     }
-    (void)virConnectClose(conn);
-    free(capabilities);
     return OCF_SUCCESS;
 }
 
 static int run_processors(struct action *a)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    int rc = bounded_ask(ask, ocf_left_ms() - SPARE_MS, &b);
+    int rc = bounded_ask(print_report, ocf_left_ms() - SPARE_MS, &b);
 
     (void)a;
     (void)fwrite(b.data, 1, b.len, stdout);

@@ -1,4 +1,4 @@
-/* judge_processors.c - whether VMs can run, and can move live between all hosts. */
+/* judge_processors.c - checks that KVM works, and that the CPUs allow live migration between all hosts. */
 #include "judge.h"
 
 #include <stdio.h>
@@ -9,9 +9,21 @@
 
 #define NAMES_MAX 12 /* flags that are named; the others are counted */
 
-static struct json_object *guests_of(const struct inspected *host)
+static bool has_kvm(const struct inspected *host)
 {
-    return out_get(judge_facts(host, "processors"), "guests");
+    return strcmp(judge_text(judge_facts(host, "processors"), "kvm"), "works") == 0;
+}
+
+/* What a host offers to guests. NULL for a host without KVM beside hosts with KVM, because it runs none of
+ * their VMs. */
+static struct json_object *guests_of(const struct inspection *in, unsigned host)
+{
+    for (unsigned i = 0; i < in->hosts && !has_kvm(&in->host[host]); i++) {
+        if (has_kvm(&in->host[i])) {
+            return NULL;
+        }
+    }
+    return out_get(judge_facts(&in->host[host], "processors"), "guests");
 }
 
 static const char *kvm_remedy(struct json_object *facts)
@@ -37,7 +49,7 @@ static void judge_kvm(const struct inspection *in, struct findings *f)
             continue;
         }
         known++;
-        if (strcmp(judge_text(facts, "kvm"), "works") == 0) {
+        if (has_kvm(&in->host[i])) {
             works++;
         } else {
             findings_add(f, FAILED, in->host[i].host, "KVM", kvm_remedy(facts), "%s%s",
@@ -52,11 +64,11 @@ static void judge_kvm(const struct inspection *in, struct findings *f)
     }
 }
 
-/* Whether each host that is known can run this model; with how many features at least. */
+/* True if every inspected host can run the model. Lowers *features to the smallest count among them. */
 static bool is_common(const struct inspection *in, const char *model, int64_t *features)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *models = out_get(guests_of(&in->host[i]), "models");
+        struct json_object *models = out_get(guests_of(in, i), "models");
 
         if (models != NULL && out_is_null(models, model)) {
             return false;
@@ -68,7 +80,7 @@ static bool is_common(const struct inspection *in, const char *model, int64_t *f
     return true;
 }
 
-/* The model with most features that all hosts can run; NULL: there is none. */
+/* Returns the model with the most features that all hosts can run, or NULL. *known counts those hosts. */
 static const char *common_model(const struct inspection *in, unsigned *known)
 {
     struct json_object *models = NULL;
@@ -77,7 +89,7 @@ static const char *common_model(const struct inspection *in, unsigned *known)
 
     *known = 0;
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *m = out_get(guests_of(&in->host[i]), "models");
+        struct json_object *m = out_get(guests_of(in, i), "models");
 
         models = models == NULL ? m : models;
         *known += m != NULL;
@@ -98,13 +110,13 @@ static const char *common_model(const struct inspection *in, unsigned *known)
     return best;
 }
 
-/* {"FLAG": true…} of what any host has. */
+/* Returns {"FLAG": true, …} with every flag that any host has. */
 static struct json_object *all_flags(const struct inspection *in)
 {
     struct json_object *all = json_object_new_object();
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *flags = out_get(guests_of(&in->host[i]), "features");
+        struct json_object *flags = out_get(guests_of(in, i), "features");
 
         for (size_t k = 0; k < out_length(flags); k++) {
             put_bool(all, text_at(flags, k), true);
@@ -113,8 +125,8 @@ static struct json_object *all_flags(const struct inspection *in)
     return all;
 }
 
-/* Which flags other hosts have and this one has not; returns how many. */
-static unsigned missing(struct json_object *all, struct json_object *flags, char *out, size_t size)
+/* Lists the flags of `all` that are not in `flags`, and returns their number. */
+static unsigned list_missing_flags(struct json_object *all, struct json_object *flags, char *out, size_t size)
 {
     unsigned n = 0;
     size_t len = 0;
@@ -143,9 +155,9 @@ static void judge_flags(const struct inspection *in, const char *model, struct f
                    "host-model or host-passthrough: <cpu mode='custom'><model>%s</model></cpu>",
                    model);
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *flags = out_get(guests_of(&in->host[i]), "features");
+        struct json_object *flags = out_get(guests_of(in, i), "features");
 
-        if (flags != NULL && missing(all, flags, names, sizeof names) > 0) {
+        if (flags != NULL && list_missing_flags(all, flags, names, sizeof names) > 0) {
             findings_add(f, WARNING, in->host[i].host, "flags", remedy,
                          "the CPU lacks flags that other hosts have: %s", names);
         }

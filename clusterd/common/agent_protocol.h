@@ -192,6 +192,8 @@
       "not begin a new one. The canary action returns and stops its VM instead of starting one.")             \
     X(cpu_model, OCF_STRING, "", false, false, "CPU model that the VM starts with",                           \
       "A CPU model that all hosts support. It replaces the CPU model in the domain XML.")                     \
+    X(cpu_flags, OCF_STRING, "", false, false, "CPU flags that are added to cpu_model",                       \
+      "The mitigation flags that all hosts support, and their physical address bits as phys-bits=N.")         \
     X(offers, OCF_STRING, "", false, false, "features that this host has reported",                           \
       "The 'needs' action compares the VM with these words, which the 'processors' action has printed.")      \
     X(detail, OCF_BOOLEAN, "0", false, false, "report why VMs are stopped or paused",                         \
@@ -437,6 +439,7 @@ struct result_row {
     X(changed, .to = TO_SHELL)  /* a VM whose files differ from its record */                                \
     /* `processors`. */                                                                                      \
     X(features, .to = TO_SHELL)                                                                              \
+    X(host_cpu, .to = TO_SHELL) /* the VM gets the CPU of each host that it moves to */                      \
     X(models, .to = TO_SHELL)                                                                                \
     X(offers, .to = TO_SHELL)  /* words of domain/features.h */                                              \
     X(machine, .to = TO_SHELL) /* "UUID TYPE" of a running VM */                                             \

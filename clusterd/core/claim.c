@@ -1,5 +1,6 @@
 /* claim.c - where a VM may exist: what evidence of it does to its claims (C1). */
 #include "core/fence/disk_fence.h"
+#include "core/vm/processor.h"
 
 #include <string.h>
 
@@ -104,6 +105,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         c->halted = false;
         c->stale_resumes = 0;
     }
+    processor_claim_seen(a->s, vm, c);
     if (obs != OBS_UNKNOWN) {
         c->arrived = 0;
     }

@@ -30,7 +30,7 @@
  * change while the VM runs, and why it ended. 4: disks that
  * move, and VMs that come from hosts outside of the cluster or go there. 5: alerts. 6: a disk witness, hosts
  * that reset themselves, guests that hang, an order of starts, replicas at other sites. 7: volumes, disk
- * images and fence devices are verified. */
+ * images and fence devices are verified. 8: guests that get their host's CPU. */
 #ifndef FEATURE_LEVEL
 #define FEATURE_LEVEL 8
 #endif
@@ -202,7 +202,8 @@
     X(EV_CMD_NODE_SET, "node-set", 'C', 6) /* node; kv migration=auto|off */                                 \
     /* what its QEMU can offer to guests: node, text = features; kv models, each with how many it has */     \
     X(EV_NODE_PROCESSOR, "node-processor", 'F', 6)                                                           \
-    /* and what a VM uses of it: node, subject, index; text = features, or id = their known number */        \
+    /* and what a VM uses of it: node, subject, index; text = features, or id = their known number; */       \
+    /* level 8: neither if it uses none; num = 1 if it gets the CPU of each host */                          \
     X(EV_VM_PROCESSOR, "vm-processor", 'F', 6)                                                               \
     /* a host's certificates: node, text = what is wrong; kv serials, tls=no */                              \
     X(EV_NODE_CERTIFICATE, "node-certificate", 'F', 6)                                                       \

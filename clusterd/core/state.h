@@ -156,6 +156,7 @@ struct node {
     struct node_update update;
     struct node_uplinks uplinks;
     char default_volume[NAME_SIZE]; /* empty: the option of that name applies */
+    bool has_run_vms;               /* level 8: distinguishes maintenance from a node that only votes */
 };
 
 enum vm_wanted { WANT_STOPPED, WANT_RUNNING, WANT_SAVED, WANT_PAUSED };
@@ -480,6 +481,9 @@ struct vm {
     struct vm_turn turn;
     struct vm_check check;
     uint32_t check_avoids; /* on_check_failed=move: its next start avoids this node */
+    /* Level 8. */
+    uint64_t cpu_claim; /* index of the claim for which `processor` was reported; 0: a report is due */
+    bool has_host_cpu;  /* the guest gets the CPU of each host that it moves to, as with host-passthrough */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */

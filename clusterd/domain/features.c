@@ -13,6 +13,7 @@
 #define X(text)           ((const xmlChar *)(text))
 #define SET_MAX           16384 /* libvirt's limit for CPU numbers */
 #define BASE_PAGE_KIB_MAX 64
+#define TSC_TOLERANCE     4000 /* KVM and libvirt accept a frequency that differs by one part in this many */
 
 DEFINE_CLEANUP(cleanup_xpath_context, xmlXPathContext *, xmlXPathFreeContext)
 DEFINE_CLEANUP(cleanup_xpath_object, xmlXPathObject *, xmlXPathFreeObject)
@@ -243,6 +244,33 @@ static bool lacks_hugepages(struct request *r)
     return offers_have(r->offers, "hugepages", NULL) && pool_kib < (all_memory ? mib * 1024 : 1);
 }
 
+/* False if the host has not reported the key, or if either value is not a number. */
+static bool read_numbers(const struct request *r, const char *key, uint64_t *wanted, uint64_t *offered)
+{
+    const char *at = r->offers;
+    char text[OFFER_SIZE];
+
+    return offers_next(&at, key, text) && size_number(text, UINT64_MAX, offered) &&
+           size_number(r->value, UINT64_MAX, wanted);
+}
+
+static bool lacks_phys_bits(struct request *r)
+{
+    uint64_t wanted, offered;
+
+    return read_numbers(r, "phys-bits", &wanted, &offered) && wanted > offered;
+}
+
+static bool lacks_tsc_frequency(struct request *r)
+{
+    uint64_t wanted, offered;
+
+    if (!read_numbers(r, "fixed-tsc", &wanted, &offered) || wanted == 0) {
+        return false;
+    }
+    return (wanted > offered ? wanted - offered : offered - wanted) > offered / TSC_TOLERANCE;
+}
+
 static const struct row {
     const char *path; /* XPath of what asks for the feature */
     bool (*lacks)(struct request *r);
@@ -270,6 +298,13 @@ static const struct row {
                            lacks_hugepages, NULL,
                            "reserve them on the host (see /sys/kernel/mm/hugepages), or remove <hugepages>",
                            NULL},
+    [FEATURE_PHYS_BITS] = {"/domain/cpu/maxphysaddr[@mode='emulate']/@bits", lacks_phys_bits,
+                           "physical address width", "lower the bits in <maxphysaddr>", NULL},
+    [FEATURE_TSC] = {"/domain[@type='kvm']/clock/timer[@name='tsc']/@frequency", lacks_tsc_frequency,
+                     "TSC frequency",
+                     "the host's CPU cannot scale its TSC, so use the host's frequency (see 'virsh "
+                     "capabilities') or remove the frequency",
+                     NULL},
 };
 
 static void describe(const struct row *row, const struct request *r, struct missing_feature *out)

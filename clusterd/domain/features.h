@@ -11,6 +11,8 @@
  *   cpuset=0-15             the CPU numbers that its cgroups accept
  *   numa=0-1                its NUMA nodes
  *   hugepages=2048/512      a page size in KiB, and how many such pages it can provide
+ *   phys-bits=46            its CPU's physical address bits
+ *   fixed-tsc=2400000000    its TSC frequency in Hz, if its CPU cannot scale the TSC for guests
  *
  * A feature whose key is absent is unknown, and never counts as missing.
  */
@@ -32,6 +34,8 @@ enum feature {
     FEATURE_CPUS,
     FEATURE_NUMA,
     FEATURE_HUGEPAGES,
+    FEATURE_PHYS_BITS,
+    FEATURE_TSC,
     FEATURES
 };
 

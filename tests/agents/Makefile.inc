@@ -117,6 +117,11 @@ tests_agents_test_places_SOURCES = tests/agents/test_places.c
 tests_agents_test_places_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
 tests_agents_test_places_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS) $(VIRT_LIBS) $(XXHASH_LIBS)
 
+check_PROGRAMS += tests/agents/test_cpu
+tests_agents_test_cpu_SOURCES = tests/agents/test_cpu.c
+tests_agents_test_cpu_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS)
+tests_agents_test_cpu_LDADD = libagents.a libdomain.a libcommon.a $(CMOCKA_LIBS) $(XML_LIBS)
+
 check_PROGRAMS += tests/agents/test_copy
 tests_agents_test_copy_SOURCES = tests/agents/test_copy.c tests/agents/shell.h
 tests_agents_test_copy_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)

@@ -97,6 +97,22 @@ static void missing_features_are_named(void **unused)
     check("qemu", PIN("3-8"), OLD " cpus=0-3", NULL); /* without cgroups one CPU is enough */
 }
 
+#define BITS(n)    "<cpu><maxphysaddr mode='emulate' bits='" n "'/></cpu>"
+#define TSC(hertz) "<clock><timer name='tsc' frequency='" hertz "'/></clock>"
+
+static void address_bits_and_tsc_frequency_count(void **unused)
+{
+    static const char kvm_host[] = HOST " guest=x86_64/kvm phys-bits=43 fixed-tsc=2400000000";
+
+    (void)unused;
+    check("kvm", BITS("43"), kvm_host, NULL);
+    check("kvm", BITS("46"), kvm_host, "physical address width '46'");
+    check("kvm", TSC("2400500000"), kvm_host, NULL);
+    check("kvm", TSC("2399000000"), kvm_host, "TSC frequency '2399000000'");
+    check("qemu", TSC("2000000000"), kvm_host, NULL);
+    check("kvm", TSC("2000000000"), HOST " guest=x86_64/kvm", NULL); /* this host scales the TSC */
+}
+
 static void the_newest_common_type_is_chosen(void **unused)
 {
     static const char *const table[][4] = {
@@ -150,6 +166,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(missing_features_are_named),
+        cmocka_unit_test(address_bits_and_tsc_frequency_count),
         cmocka_unit_test(the_newest_common_type_is_chosen),
         cmocka_unit_test(an_alias_matches_its_own_family_only),
     };

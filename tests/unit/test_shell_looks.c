@@ -490,6 +490,41 @@ static void a_repaired_host_is_soon_reported(void **state)
     kit_close(&k);
 }
 
+/* cpu=cluster gets the flags that protect a guest, but no other features beyond its model. */
+static void cpus_are_reported(void **state)
+{
+    char flags[CPU_FLAGS_SIZE];
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    k.processors = "features: avx2 md-clear\nfeatures: mds-no phys-bits=46 vmx\nhost: yes\nend: yes\n"
+                   "features: avx2 phys-bits=46\nhost_cpu: yes\nvm: " UUID "\nend: yes\n";
+    kit_pass(&k, 10000);
+    assert_true(web(&k)->has_host_cpu);
+    assert_string_equal(processor_find(k.sh->replica.st, web(&k)->processor)->features, "avx2 phys-bits=46");
+    cluster_cpu_flags(k.sh->replica.st, flags);
+    assert_string_equal(flags, "md-clear mds-no phys-bits=46");
+    kit_close(&k);
+}
+
+/* A13: an older node would take the address bits for a feature that it lacks. */
+static void address_bits_wait_for_the_feature_level(void **state)
+{
+    struct journal_load load = kit_stored(1, HOST_CPU_LEVEL - 1);
+    const struct state *s;
+    struct kit k;
+
+    (void)state;
+    assert_int_equal(kit_start_as(&k, HOST_CPU_LEVEL - 1, &load, NULL), 0);
+    kit_settle(&k);
+    k.processors = "features: avx2 phys-bits=46 vmx\nhost: yes\nend: yes\n";
+    kit_pass(&k, 10000);
+    s = k.sh->replica.st;
+    assert_string_equal(processor_find(s, s->node[1].processor)->features, "avx2 vmx");
+    kit_close(&k);
+}
+
 #define MANY_UUID "00000000-0000-4000-8000-0000000000"
 
 static void add_vms(struct kit *k, unsigned first, unsigned end)
@@ -598,6 +633,8 @@ int main(void)
         cmocka_unit_test(a_bridge_that_goes_is_seen),
         cmocka_unit_test(a_blocker_is_reported_from_level_8),
         cmocka_unit_test(a_repaired_host_is_soon_reported),
+        cmocka_unit_test(cpus_are_reported),
+        cmocka_unit_test(address_bits_wait_for_the_feature_level),
         cmocka_unit_test(checks_wait_while_many_vms_are_added),
         cmocka_unit_test(one_agent_checks_many_vms),
     };

@@ -83,7 +83,7 @@ static int ask_host(const char *raw, const char *xml, uint64_t *memory_mib, stru
         rc = remote_open(&here, "qemu:///system", OPEN_MS, errs_next(all));
         (void)errs_keep(all, rc);
         if (rc == RC_OK) {
-            (void)remote_check_hardware(&here, &was, all);
+            (void)remote_check_hardware(NULL, &here, &was, all);
             (void)remote_map_networks(&is, &here, "", all);
         }
         remote_close(&here);

@@ -161,6 +161,7 @@ int level_raise(struct apply *a, unsigned level)
         a->s->cold = (struct cold_start){a->s->term, a->index};
     }
     a->s->level = level;
+    processor_level_raised(a->s);
     return 0;
 }
 

@@ -8,6 +8,7 @@
 #include "core/network/network.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
+#include "core/vm/processor.h"
 
 #include <string.h>
 
@@ -54,6 +55,7 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
             to->from = 0;
             to->half = false;
             to->arrived = a->s->level >= 2 ? a->index : 0;
+            processor_claim_seen(a->s, vm, to);
         }
         vm->owner = j->to;
     } else if (a->e->num != 0 && says_no(a, "begun") && to != NULL && from != NULL && to->index == j->id) {

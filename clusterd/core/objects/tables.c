@@ -2,6 +2,7 @@
 #include "core/codec/codec.h"
 #include "core/guest/guest.h"
 #include "core/network/network.h"
+#include "core/vm/processor.h"
 
 /* ---- fields that are lists ---- */
 
@@ -347,6 +348,7 @@ static const struct field node_fields[] = {
     {MEMBER(node, update.held), .level = 7},
     {MEMBER(node, update.changed), .level = 7},
     {MEMBER(node, update.took_ms), .level = 7},
+    {MEMBER(node, has_run_vms), .level = HOST_CPU_LEVEL},
 };
 const struct object_type node_type = {"node add", node_fields, sizeof node_fields / sizeof node_fields[0]};
 

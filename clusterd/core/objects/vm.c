@@ -1,6 +1,7 @@
 /* vm.c - the fields of a VM and of its replica (field.h). A VM's settings have their table in options.h. */
 #include "core/codec/codec.h"
 #include "core/vm/images.h"
+#include "core/vm/processor.h"
 
 /* ---- fields that are lists or nested structures ---- */
 
@@ -343,6 +344,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, check.with_others), .level = 7},
     {MEMBER(vm, check.answer), .level = 7},
     {MEMBER(vm, check_avoids), .level = 7, .range = NODES_MAX + 1},
+    {MEMBER(vm, cpu_claim), .level = HOST_CPU_LEVEL},
+    {MEMBER(vm, has_host_cpu), .level = HOST_CPU_LEVEL},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

@@ -6,45 +6,88 @@
 #include "common/agent_protocol.h"
 #include "core/op/op.h"
 
-#define NAMED_MAX 8 /* missing features in one message; the others are counted */
+#define NAMED_MAX 8 /* missing features that one message names; the others are counted */
 
 /* ---- lists of words ---- */
 
-#define BETWEEN " ,"
+#define SEPARATORS " ,"
 
-/* The next word, from *at on, which moves behind it. */
+/* Returns the next word and advances *at past it; NULL at the end. */
 static const char *next_word(const char **at, size_t *len)
 {
-    const char *word = *at + strspn(*at, BETWEEN);
+    const char *word = *at + strspn(*at, SEPARATORS);
 
-    *len = strcspn(word, BETWEEN);
+    *len = strcspn(word, SEPARATORS);
     *at = word + *len;
     return *len > 0 ? word : NULL;
 }
 
-static int compare(const char *a, size_t an, const char *b, size_t bn)
+/* The length of the word's name, which ends before any "=NUMBER". */
+static size_t name_length(const char *word)
 {
-    int c = memcmp(a, b, an < bn ? an : bn);
-
-    return c != 0 ? c : (an > bn) - (an < bn);
+    return strcspn(word, SEPARATORS "=");
 }
 
-/* How many of the words of `used` are not in `has`, both sorted; the first of them are written to out, which
- * may be NULL. */
-static unsigned count_missing(const char *used, const char *has, char *out, size_t size)
+/* The number in a word "NAME=NUMBER"; 0 if it has none. */
+static unsigned word_number(const char *word)
 {
-    size_t n = 0, m = 0, at = 0;
+    const char *digit = word + name_length(word);
+    unsigned number = 0;
+
+    for (digit += *digit == '='; *digit >= '0' && *digit <= '9' && number < 100000; digit++) {
+        number = number * 10 + (unsigned)(*digit - '0');
+    }
+    return number;
+}
+
+/* The word of the list that has the same name as `word`; NULL if there is none. */
+static const char *find_word(const char *list, const char *word)
+{
+    size_t name_len = name_length(word), len;
+
+    for (const char *listed; (listed = next_word(&list, &len)) != NULL;) {
+        if (name_length(listed) == name_len && memcmp(listed, word, name_len) == 0) {
+            return listed;
+        }
+    }
+    return NULL;
+}
+
+static int compare_names(const char *a, const char *b)
+{
+    size_t a_len = name_length(a), b_len = name_length(b);
+    int order = memcmp(a, b, a_len < b_len ? a_len : b_len);
+
+    return order != 0 ? order : (a_len > b_len) - (a_len < b_len);
+}
+
+/* `offered` is the host's word of the same name, or NULL. A number that a host does not report is unknown,
+ * not missing. */
+static bool is_missing(const char *used, const char *offered)
+{
+    if (offered == NULL) {
+        return word_number(used) == 0;
+    }
+    return word_number(offered) < word_number(used);
+}
+
+/* Counts the words of `used` that `offered` does not satisfy. Both lists are sorted. The first NAMED_MAX are
+ * written to `out`, which may be NULL. */
+static unsigned count_missing(const char *used, const char *offered, char *out, size_t size)
+{
+    size_t len = 0, offer_len = 0, at = 0;
+    const char *offer = next_word(&offered, &offer_len);
     unsigned missing = 0;
 
-    for (const char *h = next_word(&has, &m), *u; (u = next_word(&used, &n)) != NULL;) {
-        while (h != NULL && compare(h, m, u, n) < 0) {
-            h = next_word(&has, &m);
+    for (const char *word; (word = next_word(&used, &len)) != NULL;) {
+        while (offer != NULL && compare_names(offer, word) < 0) {
+            offer = next_word(&offered, &offer_len);
         }
-        if (h != NULL && compare(h, m, u, n) == 0) {
+        if (!is_missing(word, offer != NULL && compare_names(offer, word) == 0 ? offer : NULL)) {
             continue;
         }
-        if (out != NULL && missing < NAMED_MAX && at + n + 3 < size) {
-            text_format(out + at, size - at, "%s%.*s", missing > 0 ? ", " : "", (int)n, u);
+        if (out != NULL && missing < NAMED_MAX && at + len + 3 < size) {
+            text_format(out + at, size - at, "%s%.*s", missing > 0 ? ", " : "", (int)len, word);
             at += strlen(out + at);
         }
         missing++;
@@ -52,14 +95,14 @@ static unsigned count_missing(const char *used, const char *has, char *out, size
     return missing;
 }
 
-/* ---- the lists that are kept ---- */
+/* ---- stored lists ---- */
 
 uint64_t processor_id(const char *features, const char *models)
 {
     const struct hash zero = {0, 0};
     struct hash h = hash_bytes(zero, features, strlen(features) + 1);
 
-    return hash_bytes(h, models, strlen(models)).lo | 1; /* 0 is none */
+    return hash_bytes(h, models, strlen(models)).lo | 1; /* 0 means no list */
 }
 
 const struct processor *processor_find(const struct state *s, uint64_t id)
@@ -72,7 +115,7 @@ const struct processor *processor_find(const struct state *s, uint64_t id)
     return NULL;
 }
 
-static void release(struct processor *p)
+static void free_lists(struct processor *p)
 {
     free(p->features);
     free(p->models);
@@ -81,7 +124,7 @@ static void release(struct processor *p)
 void processors_free(struct state *s)
 {
     for (unsigned i = 0; i < s->processors; i++) {
-        release(&s->processor[i]);
+        free_lists(&s->processor[i]);
     }
     free(s->processor);
     s->processor = NULL;
@@ -111,13 +154,13 @@ static void drop_unused(struct state *s)
         if (is_used(s, s->processor[i].id)) {
             s->processor[n++] = s->processor[i];
         } else {
-            release(&s->processor[i]);
+            free_lists(&s->processor[i]);
         }
     }
     s->processors = n;
 }
 
-static void derive(const struct state *s, struct processor *p)
+static void find_compatible_nodes(const struct state *s, struct processor *p)
 {
     p->on = ~(node_set)0;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -142,11 +185,11 @@ const struct processor *processor_add(struct state *s, const char *features, con
     p = &all[s->processors];
     *p = (struct processor){.id = id, .features = strdup(features), .models = strdup(models)};
     if (p->features == NULL || p->models == NULL) {
-        release(p);
+        free_lists(p);
         return NULL;
     }
     s->processors++;
-    derive(s, p);
+    find_compatible_nodes(s, p);
     return p;
 }
 
@@ -161,56 +204,138 @@ const struct processor *processor_keep(struct state *s, const char *features, co
     return processor_add(s, features, models);
 }
 
-/* ---- the model that all nodes have ---- */
+/* ---- the CPU of cpu=cluster ---- */
 
-/* How many features a model has in that list; 0: it is not there. */
-static unsigned model_in(const char *models, const char *name, size_t len)
+/* The CPU lists of the nodes that count for cpu=cluster, without duplicates, by ascending node ID. */
+struct counted_cpus {
+    const struct processor *cpu[NODES_MAX];
+    unsigned count;
+};
+
+/* How likely a node is to run VMs. Only the nodes of the highest rank in the cluster count. */
+static unsigned node_rank(const struct state *s, const struct node *n)
 {
-    unsigned has = 0;
-    size_t n;
+    const char *offers = node_offers(s, n->id);
+    bool lacks_kvm = strstr(offers, "guest=") != NULL && strstr(offers, "/kvm") == NULL;
+    /* A node that is drained for maintenance counts, so that VMs can return to it. */
+    bool only_votes = n->mode == MODE_DRAINED && !n->has_run_vms;
 
-    for (const char *word; has == 0 && (word = next_word(&models, &n)) != NULL;) {
-        if (n > len && word[len] == '=' && memcmp(word, name, len) == 0) {
-            for (const char *d = word + len + 1; d < word + n && *d >= '0' && *d <= '9' && has < 100000;
-                 d++) {
-                has = has * 10 + (unsigned)(*d - '0');
-            }
-        }
+    if (s->level < HOST_CPU_LEVEL) {
+        return 0;
     }
-    return has;
+    return (only_votes ? 0 : 2) + (lacks_kvm ? 0 : 1);
 }
 
-static bool all_have(const struct state *s, const char *name, size_t len)
+static void count_cpu(struct counted_cpus *counted, const struct processor *cpu)
 {
-    for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        const struct processor *p = s->node[id].id != 0 ? processor_find(s, s->node[id].processor) : NULL;
+    for (unsigned i = 0; i < counted->count; i++) {
+        if (counted->cpu[i] == cpu) {
+            return;
+        }
+    }
+    counted->cpu[counted->count++] = cpu;
+}
 
-        if (p != NULL && model_in(p->models, name, len) == 0) {
+static void list_counted_cpus(const struct state *s, struct counted_cpus *counted)
+{
+    unsigned best = 0;
+
+    counted->count = 0;
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        const struct processor *cpu = s->node[id].id != 0 ? processor_find(s, s->node[id].processor) : NULL;
+        unsigned rank = cpu != NULL ? node_rank(s, &s->node[id]) : 0;
+
+        if (rank > best) {
+            best = rank;
+            counted->count = 0;
+        }
+        if (cpu != NULL && rank == best) {
+            count_cpu(counted, cpu);
+        }
+    }
+}
+
+static bool all_have_model(const struct counted_cpus *counted, const char *model)
+{
+    for (unsigned i = 0; i < counted->count; i++) {
+        const char *listed = find_word(counted->cpu[i]->models, model);
+
+        if (listed == NULL || word_number(listed) == 0) {
             return false;
         }
     }
     return true;
 }
 
-/* The newest is the one with most features. */
-static void choose_model(struct state *s)
+/* Chooses the common model with the most features; "" if there is none. */
+static void choose_model(const struct state *s, char model[NAME_SIZE])
 {
-    const struct processor *first = NULL;
+    struct counted_cpus counted;
     unsigned most = 0;
-    size_t n;
+    size_t len;
 
-    s->cpu_model[0] = '\0';
-    for (uint32_t id = 1; id <= NODES_MAX && first == NULL; id++) {
-        first = s->node[id].id != 0 ? processor_find(s, s->node[id].processor) : NULL;
+    model[0] = '\0';
+    list_counted_cpus(s, &counted);
+    for (const char *at = counted.count > 0 ? counted.cpu[0]->models : "", *word;
+         (word = next_word(&at, &len)) != NULL;) {
+        size_t name_len = name_length(word);
+
+        if (name_len > 0 && name_len < NAME_SIZE && word_number(word) > most &&
+            all_have_model(&counted, word)) {
+            text_format(model, NAME_SIZE, "%.*s", (int)name_len, word);
+            most = word_number(word);
+        }
     }
-    for (const char *at = first != NULL ? first->models : "", *word; (word = next_word(&at, &n)) != NULL;) {
-        const char *is = memchr(word, '=', n);
-        size_t len = is != NULL ? (size_t)(is - word) : 0;
-        unsigned has = len > 0 && len < sizeof s->cpu_model ? model_in(first->models, word, len) : 0;
+}
 
-        if (has > most && all_have(s, word, len)) {
-            text_format(s->cpu_model, sizeof s->cpu_model, "%.*s", (int)len, word);
-            most = has;
+/*
+ * QEMU's named models omit most flags with which a guest protects itself against speculative execution
+ * attacks (QEMU, docs/system/cpu-models-x86.rst.inc). A flag that ends with "-no" tells the guest that the
+ * CPU is immune to an attack, and spares it the cost of the mitigation.
+ */
+static bool is_mitigation(const char *word, size_t len)
+{
+    static const char flags[] =
+        "amd-no-ssb amd-psfd amd-ssbd amd-stibp arch-capabilities auto-ibrs bhi-ctrl fb-clear flush-l1d ibpb "
+        "ibpb-brtype ibrs ibrs-all intel-psfd ipred-ctrl lfence-always-serializing md-clear "
+        "null-sel-clr-base "
+        "pcid rfds-clear rrsba-ctrl rsba sbpb skip-l1dfl-vmentry spec-ctrl ssbd stibp stibp-always-on "
+        "tsx-ctrl verw-clear virt-ssbd";
+
+    return find_word(flags, word) != NULL || (len > 3 && memcmp(word + len - 3, "-no", 3) == 0);
+}
+
+/* The counted nodes' word of this name that has the lowest number; NULL if one of them lacks it. */
+static const char *common_word(const struct counted_cpus *counted, const char *word)
+{
+    for (unsigned i = 0; i < counted->count; i++) {
+        const char *listed = find_word(counted->cpu[i]->features, word);
+
+        if (listed == NULL) {
+            return NULL;
+        }
+        word = word_number(listed) < word_number(word) ? listed : word;
+    }
+    return word;
+}
+
+void cluster_cpu_flags(const struct state *s, char flags[CPU_FLAGS_SIZE])
+{
+    struct counted_cpus counted;
+    size_t len, used = 0;
+
+    flags[0] = '\0';
+    list_counted_cpus(s, &counted);
+    for (const char *at = counted.count > 0 ? counted.cpu[0]->features : "", *word;
+         (word = next_word(&at, &len)) != NULL;) {
+        const char *common =
+            is_mitigation(word, len) || word_number(word) > 0 ? common_word(&counted, word) : NULL;
+        size_t common_len = common != NULL ? strcspn(common, SEPARATORS) : 0;
+
+        if (common != NULL && used + common_len + 2 <= CPU_FLAGS_SIZE) {
+            text_format(flags + used, CPU_FLAGS_SIZE - used, "%s%.*s", used > 0 ? " " : "", (int)common_len,
+                        common);
+            used += strlen(flags + used);
         }
     }
 }
@@ -218,12 +343,12 @@ static void choose_model(struct state *s)
 void processors_account(struct state *s)
 {
     for (unsigned i = 0; i < s->processors; i++) {
-        derive(s, &s->processor[i]);
+        find_compatible_nodes(s, &s->processor[i]);
     }
-    choose_model(s);
+    choose_model(s, s->cpu_model);
 }
 
-/* ---- what is said of them ---- */
+/* ---- reports ---- */
 
 int apply_node_processor(struct apply *a)
 {
@@ -264,6 +389,7 @@ int apply_node_offers(struct apply *a)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     n->offers = p != NULL ? p->id : 0;
+    choose_model(a->s, a->s->cpu_model);
     return 0;
 }
 
@@ -296,6 +422,7 @@ int apply_vm_processor(struct apply *a)
     const struct event *e = a->e;
     struct vm *vm = the_vm(a);
     const struct processor *p;
+    bool uses_none;
 
     if (vm == NULL) {
         return a->out->rc;
@@ -305,21 +432,82 @@ int apply_vm_processor(struct apply *a)
                       vm->name, e->node);
     }
     p = e->text != NULL ? processor_keep(a->s, e->text, "") : processor_find(a->s, e->id);
-    if (p == NULL) {
+    uses_none = a->s->level >= HOST_CPU_LEVEL && e->text == NULL && e->id == 0;
+    if (p == NULL && !uses_none) {
         return reject(a, RC_REFUSED, "the CPU features of VM '%s' are unknown", vm->name);
     }
-    vm->processor = p->id;
+    vm->processor = p != NULL ? p->id : 0;
+    if (a->s->level >= HOST_CPU_LEVEL) {
+        vm->cpu_claim = vm->claim[0].index;
+        vm->has_host_cpu = e->num != 0;
+    }
     return 0;
 }
 
 void processor_starts(const struct state *s, struct vm *vm)
 {
-    vm->processor = 0;
+    vm->processor = vm->cpu_claim = 0;
+    vm->has_host_cpu = false;
     memset(vm->machine, 0, sizeof vm->machine);
-    text_copy(vm->cpu_model, sizeof vm->cpu_model, vm->set.cpu == CPU_CLUSTER ? s->cpu_model : "");
+    memset(vm->cpu_model, 0, sizeof vm->cpu_model);
+    if (vm->set.cpu == CPU_CLUSTER) {
+        choose_model(s, vm->cpu_model);
+    }
 }
 
-/* ---- what follows ---- */
+/* Until its node has reported, only the definition tells. The core has no XML parser, but a false match
+ * only restricts the VM until that report. */
+static bool may_have_host_cpu(const struct vm *vm)
+{
+    static const char *const modes[] = {"host-passthrough", "'maximum'", "\"maximum\""};
+
+    if (vm->has_host_cpu || vm->cpu_claim != 0 || vm->cpu_model[0] != '\0') {
+        return vm->has_host_cpu;
+    }
+    for (size_t i = 0; i < sizeof modes / sizeof *modes && vm->xml != NULL; i++) {
+        if (strstr(vm->xml, modes[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A paused VM may have run before it was seen. It has not if its saved state or its source is still valid. */
+static bool may_have_run(const struct vm *vm, const struct claim *c)
+{
+    if (c->obs == OBS_PAUSED) {
+        return vm->claims == 1 && !c->half && !vm_is_saved(vm);
+    }
+    return c->obs == OBS_RUNNING;
+}
+
+void processor_claim_seen(struct state *s, struct vm *vm, const struct claim *c)
+{
+    struct node *n = state_node(s, c->node);
+
+    if (s->level < HOST_CPU_LEVEL || n == NULL || !may_have_run(vm, c)) {
+        return;
+    }
+    n->has_run_vms = true;
+    if (vm->cpu_claim == c->index || !may_have_host_cpu(vm)) {
+        return;
+    }
+    vm->cpu_claim = 0;
+    if (n->processor != 0) {
+        vm->processor = n->processor;
+    }
+}
+
+void processor_level_raised(struct state *s)
+{
+    for (unsigned i = 0; i < s->vms; i++) {
+        for (unsigned k = 0; k < s->vm[i]->claims; k++) {
+            processor_claim_seen(s, s->vm[i], &s->vm[i]->claim[k]);
+        }
+    }
+}
+
+/* ---- where a VM can run ---- */
 
 const char *node_offers(const struct state *s, uint32_t node)
 {
@@ -386,7 +574,7 @@ bool vm_machine_lacks(const struct state *s, const struct vm *vm, uint32_t node,
     return true;
 }
 
-static const struct processor *in_use(const struct state *s, const struct vm *vm)
+static const struct processor *features_in_use(const struct state *s, const struct vm *vm)
 {
     return vm->processor != 0 && (vm->claims > 0 || vm_is_saved(vm)) ? processor_find(s, vm->processor)
                                                                      : NULL;
@@ -394,7 +582,7 @@ static const struct processor *in_use(const struct state *s, const struct vm *vm
 
 node_set vm_processor_nodes(const struct state *s, const struct vm *vm)
 {
-    const struct processor *p = in_use(s, vm);
+    const struct processor *p = features_in_use(s, vm);
 
     return vm_machine_nodes(s, vm) & (p != NULL ? p->on : ~(node_set)0);
 }
@@ -407,7 +595,7 @@ bool vm_processor_binds(const struct state *s, const struct vm *vm, node_set nod
 
 bool vm_processor_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
-    const struct processor *p = in_use(s, vm), *has = NULL;
+    const struct processor *p = features_in_use(s, vm), *has = NULL;
     char names[TEXT_SIZE / 2] = "";
     unsigned missing;
 

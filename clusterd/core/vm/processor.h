@@ -1,59 +1,69 @@
 /*
- * processor.h - what the processors of nodes can do for guests, and what those of VMs use: a VM's memory goes
- * on only where nothing of that is missing (REQ-L9). Level 6.
+ * processor.h - the CPU features that nodes offer and that VMs use. A running or saved VM moves only to a
+ * node that has every feature that its guest may have seen (REQ-L9, level 6). From level 7 on, the node must
+ * also have the VM's machine type.
  *
- * From level 7 on, the same holds for its machine type, which a node lists among its offers.
- *
- * A list of features is long, and most nodes and VMs have one of a few. So each list is kept once.
+ * A list of features is long, and most nodes and VMs share one of a few, so each list is stored once.
  */
 #ifndef CLUSTERD_CORE_PROCESSOR_H
 #define CLUSTERD_CORE_PROCESSOR_H
 
 #include "core/apply/apply.h"
 
-#define PROCESSORS_MAX 256 /* more kinds: what a VM uses is not known then, and its host's QEMU judges */
+#define PROCESSORS_MAX 256 /* beyond this many lists, only the target's QEMU checks a VM's features */
+#define CPU_FLAGS_SIZE 1024
+/* From this level on, a host-passthrough VM is reported again after each move, lists can have numbers, and
+ * cpu=cluster ignores nodes that run no VMs. */
+#define HOST_CPU_LEVEL 8
 
 struct processor {
-    uint64_t id;    /* checksum of both texts */
-    char *features; /* owned; words, sorted */
-    char *models;   /* owned; of a node: "MODEL=N …", which guests may have there, each with N features */
-    /* Derived: the nodes where nothing of it is missing, or where that is not known. */
-    node_set on;
+    uint64_t id;    /* hash of both texts */
+    char *features; /* owned; sorted words. A word "NAME=N" is satisfied by the same or a higher number. */
+    char *models;   /* owned; a node's usable CPU models as "MODEL=N …", each with its number of features */
+    node_set on;    /* derived: the nodes that have all of these features, or have not reported theirs */
 };
 
-/* The number of these two texts. */
 uint64_t processor_id(const char *features, const char *models);
-/* The list of that number; NULL: there is none. */
+/* Returns NULL if no list has this ID. */
 const struct processor *processor_find(const struct state *s, uint64_t id);
-/* The same, made if need be; NULL: out of memory, or there are too many. */
+/* Finds or adds the list. Returns NULL if memory is exhausted or there are too many lists. */
 const struct processor *processor_keep(struct state *s, const char *features, const char *models);
 /* S5: adds a list without dropping unused ones, so that a snapshot is read back unchanged. */
 const struct processor *processor_add(struct state *s, const char *features, const char *models);
 void processors_free(struct state *s);
-/* Derives what follows from the lists and the nodes. */
+/* Recomputes each list's compatible nodes, and the model for cpu=cluster. */
 void processors_account(struct state *s);
 
 int apply_node_processor(struct apply *a);
 int apply_vm_processor(struct apply *a);
 int apply_node_offers(struct apply *a);
 int apply_vm_machine(struct apply *a);
-/* A cold start of the VM is decided: it gets the processor that its settings and the nodes say now. */
+/* Called for a cold start: clears the last run's CPU and machine type, and chooses the cpu=cluster model. */
 void processor_starts(const struct state *s, struct vm *vm);
+/* Called when a claim's state is observed. A host-passthrough guest sees the CPU of each host that it runs
+ * on, so it is assumed to use all of that node's features until the node has reported the exact list. */
+void processor_claim_seen(struct state *s, struct vm *vm, const struct claim *c);
+/* Does the same for the VMs that are running when the feature level rises. */
+void processor_level_raised(struct state *s);
 
-/* The node's host features, as the words of domain/features.h; "": it has not reported them. */
+/* Writes what cpu=cluster adds to its model: the mitigation flags that all counted nodes have, and their
+ * smallest number of physical address bits. */
+void cluster_cpu_flags(const struct state *s, char flags[CPU_FLAGS_SIZE]);
+
+/* The node's host features, as the words of domain/features.h; "" if it has not reported them. */
 const char *node_offers(const struct state *s, uint32_t node);
-/* The nodes that have the machine type of the running VM or its saved state, or that may have it. */
+/* The nodes that have, or may have, the machine type of the running VM or of its saved state. */
 node_set vm_machine_nodes(const struct state *s, const struct vm *vm);
-/* Whether the node is none of these; why says so, and may be NULL. */
+/* True if the node lacks that machine type. `why` may be NULL. */
 bool vm_machine_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE]);
 
-/* Where the VM's memory can go on; all bits are set where it has none, or nothing is known of it. */
+/* The nodes that can take the VM's memory: all nodes if the VM is stopped, or if its CPU is unknown. */
 node_set vm_processor_nodes(const struct state *s, const struct vm *vm);
-/* Its memory can go to none of these nodes, though there are some: ended, it may start there. */
+/* True if the VM could restart on one of these nodes, but cannot migrate to any of them. */
 bool vm_processor_binds(const struct state *s, const struct vm *vm, node_set nodes);
-/* Whether CPU features or the machine type are missing there; why names them then, and may be NULL. */
+/* True if the node lacks CPU features or the machine type of the VM. `why` names them, and may be NULL. */
 bool vm_processor_lacks(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE]);
-/* What a restart of a running VM with cpu=cluster would change, for people; false: nothing. */
+/* True if a restart would give a running cpu=cluster VM another model. `why` names both models. */
 bool vm_processor_differs(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 
 #endif

@@ -8,30 +8,34 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define WHOLE_MS   3600000 /* QEMU may have been updated */
-#define DOUBT_MS   60000   /* the last check failed, or its result keeps a VM off this node */
-#define SOON_MS    1000    /* VMs often come together */
-#define LOOK_MS    60000   /* libvirt asks a new QEMU first what it can do */
-#define ASKED_MAX  64      /* VMs at one look */
-#define UUID_SIZE  37
-#define WORDS_SIZE EVENT_VALUE_MAX
+#define HOST_CHECK_MS 3600000 /* QEMU may have been updated */
+#define RETRY_MS      60000   /* the last check failed, or its result keeps a VM off this node */
+#define SOON_MS       1000    /* VMs often arrive together */
+#define TIMEOUT_MS    60000   /* libvirt probes a new QEMU before it answers */
+#define ASKED_MAX     64      /* VMs in one check */
+#define UUID_SIZE     37
+#define WORDS_SIZE    EVENT_VALUE_MAX
+#define FEATURES_SIZE 16384 /* libvirt 11 lists about 3,500 bytes for a recent Xeon */
 
 /* The VM's claim, if the VM is on this node only and has no job. */
-static const struct claim *rests_here(const struct processors *p, const struct vm *vm)
+static const struct claim *idle_claim_here(const struct processors *p, const struct vm *vm)
 {
     return vm != NULL && vm->claims == 1 && vm->job == 0 ? vm_claim(vm, p->base->cfg.self) : NULL;
 }
 
 static bool has_unknown_cpu(const struct processors *p, const struct vm *vm)
 {
-    const struct claim *c = rests_here(p, vm);
+    const struct claim *c = idle_claim_here(p, vm);
 
-    return c != NULL && c->obs == OBS_RUNNING && vm->processor == 0;
+    if (c == NULL || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) {
+        return false;
+    }
+    return p->replica->st->level >= HOST_CPU_LEVEL ? vm->cpu_claim == 0 : vm->processor == 0;
 }
 
 static bool has_unknown_machine(const struct processors *p, const struct vm *vm)
 {
-    const struct claim *c = rests_here(p, vm);
+    const struct claim *c = idle_claim_here(p, vm);
 
     return c != NULL && (c->obs == OBS_RUNNING || c->obs == OBS_PAUSED) && vm->machine[0] == '\0' &&
            p->replica->st->node[p->base->cfg.self].offers != 0;
@@ -58,7 +62,7 @@ static bool offers_exclude_a_vm(const struct processors *p)
     return false;
 }
 
-/* Their UUIDs, with spaces between them; those that have come since `index`. Returns how many. */
+/* Writes the UUIDs of the unreported VMs that have changed since `index`. Returns their number. */
 static unsigned list_vms(const struct processors *p, uint64_t index, char *out, size_t size)
 {
     unsigned n = 0, vms;
@@ -82,7 +86,7 @@ static unsigned list_vms(const struct processors *p, uint64_t index, char *out, 
 static void processors_consider(void *module)
 {
     struct processors *p = module;
-    struct run_spec spec = {.agent = "VirtualMachine", .action = "processors", .timeout_ms = LOOK_MS};
+    struct run_spec spec = {.agent = "VirtualMachine", .action = "processors", .timeout_ms = TIMEOUT_MS};
     char list[ASKED_MAX * UUID_SIZE + 1];
     struct params param = {0};
     struct run *r;
@@ -93,15 +97,15 @@ static void processors_consider(void *module)
         return;
     }
     p->look_ms = NEVER;
-    if (!whole && p->whole_ms > p->base->now + DOUBT_MS && offers_exclude_a_vm(p)) {
-        check_within(p, DOUBT_MS);
+    if (!whole && p->whole_ms > p->base->now + RETRY_MS && offers_exclude_a_vm(p)) {
+        check_within(p, RETRY_MS);
     }
     asked = list_vms(p, whole ? 0 : p->index, list, sizeof list);
     if (asked == 0 && !whole) {
         return;
     }
     p->more = asked == ASKED_MAX;
-    p->whole_ms = whole ? p->base->now + WHOLE_MS : p->whole_ms;
+    p->whole_ms = whole ? p->base->now + HOST_CHECK_MS : p->whole_ms;
     p->index = p->replica->applied;
     r = run_new(p->runs, RUN_PROCESSORS);
     if (r == NULL) {
@@ -120,19 +124,19 @@ static uint64_t processors_next_ms(const void *module)
     return p->look_ms < p->whole_ms ? p->look_ms : p->whole_ms;
 }
 
-/* An entry was applied: a VM may have come. */
+/* Schedules a check if the event may have brought a VM, or may have made a report outdated. */
 static void processors_applied(void *module, const struct event *e)
 {
     struct processors *p = module;
+    bool is_vm_report = e->kind == EV_VM_MACHINE || e->kind == EV_VM_PROCESSOR;
 
     if (e->kind == EV_LEVEL) {
         check_within(p, PROCESSORS_FIRST_MS);
-    } else if (e->node == p->base->cfg.self &&
-               (e->kind == EV_NODE_OFFERS || (e->kind == EV_VM_MACHINE && p->more))) {
+    } else if (e->node == p->base->cfg.self && (e->kind == EV_NODE_OFFERS || (is_vm_report && p->more))) {
         check_within(p, SOON_MS);
     } else if ((e->kind == EV_VM_HOST && e->node == p->base->cfg.self && event_get(e, "feature") != NULL) ||
                (e->kind == EV_CMD_VM_ADD && event_get(e, "lacks") != NULL)) {
-        check_within(p, DOUBT_MS);
+        check_within(p, RETRY_MS);
     }
     if ((e->kind == EV_JOB_RESULT || e->kind == EV_INVENTORY || e->kind == EV_LEVEL) &&
         p->look_ms > p->base->now + SOON_MS) {
@@ -140,16 +144,22 @@ static void processors_applied(void *module, const struct event *e)
     }
 }
 
-/* ---- what was seen ---- */
+/* ---- the agent's output ---- */
 
-static void tell(struct processors *p, struct event *e, const char *features)
+/* The agent prints each list on several lines, which are joined until the line `end`. */
+struct lists {
+    char features[FEATURES_SIZE], models[WORDS_SIZE], offers[WORDS_SIZE];
+    bool host_cpu;
+};
+
+static void propose_report(struct processors *p, struct event *e, const char *features)
 {
     if ((features != NULL && event_set_text(e, features) != 0) || propose(p->proposals, e, 0) != 0) {
         base_fail(p->base, "cannot report this host's features to the cluster");
     }
 }
 
-static void tell_node(struct processors *p, const char *features, const char *models)
+static void report_node(struct processors *p, const char *features, const char *models)
 {
     const struct node *self = replica_self(p->replica);
     const struct processor *was = self != NULL ? processor_find(p->replica->st, self->processor) : NULL;
@@ -160,34 +170,37 @@ static void tell_node(struct processors *p, const char *features, const char *mo
     if (self != NULL &&
         (was == NULL || strcmp(was->features, features) != 0 || strcmp(was->models, models) != 0)) {
         base_put(p->base, &e, "models", "%s", models);
-        tell(p, &e, features);
+        propose_report(p, &e, features);
     }
     event_fini(&e);
 }
 
-static void tell_vm(struct processors *p, uint64_t index, const char *uuid, const char *features)
+static void report_vm(struct processors *p, uint64_t index, const char *uuid, const struct lists *l)
 {
-    const struct vm *vm = state_vm_by_uuid(p->replica->st, uuid);
-    uint64_t id = processor_id(features, "");
+    const struct state *st = p->replica->st;
+    const struct vm *vm = state_vm_by_uuid(st, uuid);
+    bool uses_none = l->features[0] == '\0';
     struct event e;
 
+    if (!has_unknown_cpu(p, vm) || (uses_none && st->level < HOST_CPU_LEVEL)) {
+        return;
+    }
     event_init(&e, EV_VM_PROCESSOR);
     e.node = p->base->cfg.self;
     e.index = index;
-    e.id = id;
-    if (has_unknown_cpu(p, vm)) {
-        snprintf(e.subject, sizeof e.subject, "%s", vm->name);
-        tell(p, &e, processor_find(p->replica->st, id) != NULL ? NULL : features);
-    }
+    e.id = uses_none ? 0 : processor_id(l->features, "");
+    e.num = l->host_cpu && st->level >= HOST_CPU_LEVEL;
+    snprintf(e.subject, sizeof e.subject, "%s", vm->name);
+    propose_report(p, &e, uses_none || processor_find(st, e.id) != NULL ? NULL : l->features);
     event_fini(&e);
 }
 
-static void tell_offers(struct processors *p, const char *offers)
+static void report_offers(struct processors *p, const char *offers)
 {
     const struct state *st = p->replica->st;
     struct event e;
 
-    if (strlen(offers) == WORDS_SIZE - 1) { /* what was cut off would count as missing */
+    if (strlen(offers) == WORDS_SIZE - 1) { /* the truncated words would count as missing */
         base_log(p->base, LOG_L_WARNING,
                  "this host's list of machine types and features is too long to report");
         offers = "";
@@ -196,13 +209,13 @@ static void tell_offers(struct processors *p, const char *offers)
     e.node = p->base->cfg.self;
     if (st->level >= event_level(e.kind) && replica_self(p->replica) != NULL &&
         strcmp(node_offers(st, e.node), offers) != 0) {
-        tell(p, &e, offers[0] != '\0' ? offers : NULL);
+        propose_report(p, &e, offers[0] != '\0' ? offers : NULL);
     }
     event_fini(&e);
 }
 
 /* value: "UUID TYPE" */
-static void tell_machine(struct processors *p, uint64_t index, const char *value)
+static void report_machine(struct processors *p, uint64_t index, const char *value)
 {
     char uuid[UUID_SIZE], type[NAME_SIZE];
     const struct vm *vm =
@@ -214,15 +227,10 @@ static void tell_machine(struct processors *p, uint64_t index, const char *value
     e.index = index;
     if (vm != NULL && has_unknown_machine(p, vm)) {
         snprintf(e.subject, sizeof e.subject, "%s", vm->name);
-        tell(p, &e, type);
+        propose_report(p, &e, type);
     }
     event_fini(&e);
 }
-
-/* Lists are longer than a line: each `features` and `models` goes on with the one before, up to `end`. */
-struct lists {
-    char features[WORDS_SIZE], models[WORDS_SIZE], offers[WORDS_SIZE];
-};
 
 static void add_words(char *to, size_t size, const char *words)
 {
@@ -231,28 +239,42 @@ static void add_words(char *to, size_t size, const char *words)
     (void)snprintf(to + at, size - at, "%s%s", at > 0 ? " " : "", words);
 }
 
-static void take_line(struct processors *p, uint64_t index, const char *line, struct lists *l)
+/* A13: below HOST_CPU_LEVEL, other nodes would take a word with a number for a missing feature. */
+static void add_features(const struct processors *p, struct lists *l, const char *words)
+{
+    char word[NAME_SIZE];
+
+    for (int len = 0; sscanf(words, " %63s%n", word, &len) == 1; words += len) {
+        if (p->replica->st->level >= HOST_CPU_LEVEL || strchr(word, '=') == NULL) {
+            add_words(l->features, sizeof l->features, word);
+        }
+    }
+}
+
+static void parse_line(struct processors *p, uint64_t index, const char *line, struct lists *l)
 {
     size_t len = strlen(line);
     const char *value;
 
     if ((value = line_value(line, &len, RESULT_features)) != NULL) {
-        add_words(l->features, sizeof l->features, value);
+        add_features(p, l, value);
+    } else if (line_value(line, &len, RESULT_host_cpu) != NULL) {
+        l->host_cpu = true;
     } else if ((value = line_value(line, &len, RESULT_models)) != NULL) {
         add_words(l->models, sizeof l->models, value);
     } else if ((value = line_value(line, &len, RESULT_offers)) != NULL) {
         add_words(l->offers, sizeof l->offers, value);
     } else if ((value = line_value(line, &len, RESULT_machine)) != NULL) {
-        tell_machine(p, index, value);
+        report_machine(p, index, value);
     } else if (line_value(line, &len, RESULT_host) != NULL) {
-        tell_node(p, l->features, l->models);
+        report_node(p, l->features, l->models);
     } else if ((value = line_value(line, &len, RESULT_vm)) != NULL) {
-        tell_vm(p, index, value, l->features);
+        report_vm(p, index, value, l);
     } else if (line_value(line, &len, RESULT_end) != NULL) {
         if (l->offers[0] != '\0') {
-            tell_offers(p, l->offers);
+            report_offers(p, l->offers);
         }
-        *l = (struct lists){"", "", ""};
+        *l = (struct lists){.host_cpu = false};
     }
 }
 
@@ -260,13 +282,13 @@ static void processors_done(void *module, struct run *r, const struct run_result
 {
     struct processors *p = module;
     const char *at = res->output, *line;
-    struct lists lists = {"", "", ""};
+    struct lists lists = {.host_cpu = false};
     char text[1025];
     size_t len;
     bool failed = !res->started || res->timed_out || res->code != 0;
 
     if (offers_exclude_a_vm(p) || (failed && node_offers(p->replica->st, p->base->cfg.self)[0] != '\0')) {
-        check_within(p, DOUBT_MS);
+        check_within(p, RETRY_MS);
     }
     if (failed) {
         base_log(p->base, LOG_L_WARNING, "cannot determine which CPU features this host offers to VMs: %s",
@@ -274,7 +296,7 @@ static void processors_done(void *module, struct run *r, const struct run_result
     }
     while (!r->cancelled && res->started && (line = output_line(&at, &len)) != NULL) {
         (void)snprintf(text, sizeof text, "%.*s", (int)(len < sizeof text ? len : sizeof text - 1), line);
-        take_line(p, r->index, text, &lists);
+        parse_line(p, r->index, text, &lists);
     }
     run_free(p->runs, r);
 }

@@ -1,23 +1,23 @@
 /*
- * processors.h - what this host's QEMU can offer to guests, and which features the VMs here use: told to all
- * when it is new, so that nobody sends a VM to where it cannot run (core/vm/processor.h).
+ * processors.h - reports the CPU features that this host offers and that its VMs use, so that no VM is moved
+ * to a node where it cannot run (core/vm/processor.h).
  */
 #ifndef CLUSTERD_SHELL_PROCESSORS_H
 #define CLUSTERD_SHELL_PROCESSORS_H
 
 #include "shell/host/probe.h"
 
-#define PROCESSORS_FIRST_MS 3000 /* after a start, when VMs may wait for theirs */
+#define PROCESSORS_FIRST_MS 3000 /* delay of the first check, so that VMs can start first */
 
 struct processors {
     struct base *base;
     struct replica *replica;
     struct proposals *proposals;
     struct runs *runs;
-    uint64_t whole_ms; /* the next look at the host, and at all VMs that are not known yet */
-    uint64_t look_ms;  /* … and at VMs that have come since the last one */
-    uint64_t index;    /* applied when that began */
-    bool more;         /* that look could not ask about all VMs */
+    uint64_t whole_ms; /* next check of the host and of all unreported VMs */
+    uint64_t look_ms;  /* next check of the VMs that arrived since the last check */
+    uint64_t index;    /* last applied entry when the last check began */
+    bool more;         /* the last check could not include all VMs */
 };
 
 extern const struct probe processors_probe;

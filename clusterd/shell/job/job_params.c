@@ -5,6 +5,7 @@
 
 #include "common/cleanup.h"
 #include "common/net_disk.h"
+#include "core/vm/processor.h"
 #include "core/storage_move/copy.h"
 #include "core/exclusive/exclusive_move.h"
 #include "core/fence/disk_fence.h"
@@ -100,7 +101,11 @@ static void put_start(struct vm_call *c)
 {
     put_files(c);
     if (c->vm->cpu_model[0] != '\0') {
+        char flags[CPU_FLAGS_SIZE];
+
+        cluster_cpu_flags(c->st, flags);
         params_put(&c->param, VM_PARAM(cpu_model), "%s", c->vm->cpu_model);
+        params_put(&c->param, VM_PARAM(cpu_flags), "%s", flags);
     }
     put_nodes_off(c);
     if (c->vm->saved.path[0] != '\0') {

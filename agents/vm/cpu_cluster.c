@@ -1,0 +1,140 @@
+#include "vm/cpu_cluster.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/rc.h"
+#include "domain/features.h"
+#include "domain/xml_edit.h"
+#include "domain/xml_read.h"
+
+#define X(text) ((const xmlChar *)(text))
+
+static bool has_attribute(const xmlNode *element, const char *name, const char *value)
+{
+    AUTO_XML_TEXT xmlChar *actual = element != NULL ? xmlGetNoNsProp(element, X(name)) : NULL;
+
+    return xmlStrEqual(actual, X(value));
+}
+
+static bool set_attribute(xmlNode *element, const char *name, const char *value)
+{
+    return element != NULL && xmlSetProp(element, X(name), X(value)) != NULL;
+}
+
+static xmlNode *ensure_child(xmlNode *parent, const char *name)
+{
+    xmlNode *child = xml_child(parent, name, true);
+
+    return child != NULL ? child : xmlNewChild(parent, NULL, X(name), NULL);
+}
+
+/* The definition's own policy for a feature takes precedence. */
+static bool add_feature(xmlNode *cpu, const char *policy, const char *name)
+{
+    xmlNode *feature;
+
+    for (feature = xmlFirstElementChild(cpu); feature != NULL; feature = xmlNextElementSibling(feature)) {
+        if (xmlStrEqual(feature->name, X("feature")) && has_attribute(feature, "name", name)) {
+            return true;
+        }
+    }
+    feature = xmlNewChild(cpu, NULL, X("feature"), NULL);
+    return set_attribute(feature, "policy", policy) && set_attribute(feature, "name", name);
+}
+
+/* A guest that would take its host's address bits gets the number that all nodes have. */
+static bool fix_address_bits(xmlNode *cpu, const char *common)
+{
+    xmlNode *address = xml_child(cpu, "maxphysaddr", true);
+    bool host_cpu = has_attribute(cpu, "mode", "host-passthrough") || has_attribute(cpu, "mode", "maximum");
+    bool host_bits = address != NULL ? has_attribute(address, "mode", "passthrough") : host_cpu;
+    AUTO_XML_TEXT xmlChar *limit = address != NULL ? xmlGetNoNsProp(address, X("limit")) : NULL;
+    char bits[OFFER_SIZE];
+
+    if (!host_bits || !offers_next(&common, "phys-bits", bits)) {
+        return true;
+    }
+    if (limit != NULL && strtoul((const char *)limit, NULL, 10) < strtoul(bits, NULL, 10)) {
+        return true; /* every node has that many */
+    }
+    address = ensure_child(cpu, "maxphysaddr");
+    (void)xmlUnsetProp(address, X("limit"));
+    return set_attribute(address, "mode", "emulate") && set_attribute(address, "bits", bits);
+}
+
+/* Removes the settings that libvirt accepts only with host-passthrough, or that belong to the old model. */
+static void drop_old_mode(xmlNode *cpu)
+{
+    xmlNode *cache = xml_child(cpu, "cache", true);
+    xmlNode *vendor = xml_child(cpu, "vendor", true);
+
+    (void)xmlUnsetProp(cpu, X("migratable"));
+    if (has_attribute(cache, "mode", "passthrough")) {
+        xml_drop(cache);
+    }
+    if (vendor != NULL) {
+        xml_drop(vendor);
+    }
+}
+
+/* With check='partial', a host that lacks one of the VM's own features refuses to start it. */
+static bool set_model(xmlNode *cpu, const char *model)
+{
+    xmlNode *element = ensure_child(cpu, "model");
+
+    if (!set_attribute(element, "fallback", "forbid")) {
+        return false;
+    }
+    xmlNodeSetContent(element, NULL);
+    xmlNodeAddContent(element, X(model));
+    return set_attribute(cpu, "mode", "custom") && set_attribute(cpu, "match", "exact") &&
+           set_attribute(cpu, "check", "partial");
+}
+
+/* libvirt's idea of a model can have features that QEMU's lacks, such as svm in qemu64 and mpx in
+ * Icelake-Server. Its check would then refuse a model that QEMU reports as usable. */
+static bool disable_absent_features(xmlNode *cpu, const struct cpu_words *model, const struct cpu *host)
+{
+    for (size_t i = 0; i < model->count; i++) {
+        if (!cpu_words_have(&host->features, model->word[i]) &&
+            !add_feature(cpu, "disable", model->word[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Only flags that this host has are added, so that a node which was not counted can still start the VM. */
+static bool add_mitigations(xmlNode *cpu, const char *common, const struct cpu *host)
+{
+    char flag[64];
+
+    for (int len = 0; sscanf(common, " %63s%n", flag, &len) == 1; common += len) {
+        if (cpu_words_have(&host->features, flag) && !add_feature(cpu, "require", flag)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+int cpu_use_cluster_model(virConnectPtr conn, struct domain *d, const char *model, const char *common)
+{
+    CLEANUP(cpu_fini) struct cpu host = {.phys_bits = 0};
+    CLEANUP(cpu_words_fini) struct cpu_words of_model = {.count = 0};
+    xmlNode *cpu = ensure_child(xmlDocGetRootElement(d->tree), "cpu");
+    bool is_kvm = strcmp(d->type, "kvm") == 0;
+
+    if (cpu == NULL || (is_kvm && !fix_address_bits(cpu, common))) {
+        return RC_NO_MEMORY;
+    }
+    drop_old_mode(cpu);
+    if (cpu_read_host(conn, d->type, &host)) {
+        cpu_model_features(conn, d->type, model, &of_model);
+    }
+    if (!set_model(cpu, model) || !disable_absent_features(cpu, &of_model, &host) ||
+        !add_mitigations(cpu, common, &host)) {
+        return RC_NO_MEMORY;
+    }
+    return domain_renew(d);
+}

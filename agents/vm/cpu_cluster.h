@@ -1,0 +1,16 @@
+/*
+ * cpu_cluster.h - gives a VM with cpu=cluster the CPU that all nodes support.
+ */
+#ifndef CLUSTERD_AGENTS_CPU_CLUSTER_H
+#define CLUSTERD_AGENTS_CPU_CLUSTER_H
+
+#include "vm/cpu.h"
+
+/*
+ * Rewrites the domain's <cpu> to use the model. `common` has the words of cluster_cpu_flags(): the
+ * mitigation flags of all nodes, and their smallest number of address bits. The VM keeps its own features,
+ * topology and other settings. Returns RC_OK or RC_NO_MEMORY.
+ */
+int cpu_use_cluster_model(virConnectPtr conn, struct domain *d, const char *model, const char *common);
+
+#endif
