@@ -344,12 +344,12 @@ enum { META_PARAMS(X) };
 
 /* Ends each definition in the file `config` of the action needs-many. XML cannot contain this character. */
 #define DEFINITION_END  '\f'
-#define DEFINITIONS_MAX 128 /* in that file */
+#define DEFINITIONS_MAX 128 /* the most definitions in that file */
 
-/* The result `machine` of a VM whose emulator the host's offers do not describe. */
+/* The value of the result `machine` if the host has reported no features for the VM's emulator. */
 #define MACHINE_UNCHECKED "unchecked"
 
-/* Where a result goes. The last three copy it into a journal entry. */
+/* Where clusterd sends an agent's result. The last three routes copy it into a journal entry. */
 enum result_route {
     TO_LOG = 0,        /* clusterd does not interpret it */
     TO_SHELL = 1,      /* code in the shell reads it, as RESULT_key */
@@ -363,7 +363,7 @@ struct result_row {
     unsigned to;           /* bits of enum result_route */
     const char *stored_as; /* its key in the journal; NULL: the same */
     /* For TO_JOB and TO_HOST: */
-    unsigned level; /* it is dropped below this feature level (A13) */
+    unsigned level; /* the result is dropped below this feature level (A13) */
     unsigned size;  /* a value that needs more bytes, with its NUL, is dropped; 0: TEXT_SIZE */
     bool repeats;   /* every line is copied, whatever its size; otherwise only the last one */
 };
@@ -372,10 +372,10 @@ struct result_row {
  * own parsers. */
 #define AGENT_RESULTS(X)                                                                                     \
     /* Results of jobs. */                                                                                   \
-    X(behind, .to = TO_JOB, .repeats = true) /* a file that a hand-over leaves here */                       \
-    X(size_bytes, .to = TO_JOB)              /* of a volume */                                               \
-    X(free_bytes, .to = TO_JOB)              /* of a volume */                                               \
-    X(lock, .to = TO_JOB)                    /* C5: held, granted or refused */                              \
+    X(behind, .to = TO_JOB, .repeats = true) /* a file that a hand-over leaves in the cluster */             \
+    X(size_bytes, .to = TO_JOB)              /* total size of a volume */                                    \
+    X(free_bytes, .to = TO_JOB)              /* free space of a volume */                                    \
+    X(lock, .to = TO_JOB)                    /* lock test: held, granted or refused (C5) */                  \
     X(conflict, .to = TO_JOB)                /* C7: image-lock, disk-lock or io-error */                     \
     X(begun, .to = TO_JOB | TO_SHELL)        /* C1: "no" if the action has changed nothing */                \
     X(switched, .to = TO_JOB)                /* C5: "no" if the VM never ran on the target */                \
@@ -383,23 +383,23 @@ struct result_row {
     X(copied, .to = TO_JOB)                  /* statistics of a disk copy */                                 \
     X(stays, .to = TO_JOB)                   /* a file that was not moved or deleted, and why */             \
     X(there, .to = TO_JOB)                   /* H1: state of the VM on the external host */                  \
-    X(host, .to = TO_JOB | TO_SHELL) /* UUID of that host, or in `processors`: the lists are this host's */  \
+    X(host, .to = TO_JOB | TO_SHELL) /* external host's UUID; in `processors`, marks the host's own lists */ \
     X(abroad, .to = TO_JOB)          /* H1: whether the VM has left the external host */                     \
     X(settled, .to = TO_JOB)         /* D2: whether it is known which files the VM uses */                   \
-    X(luns, .to = TO_JOB)            /* the disks of a volume */                                             \
+    X(luns, .to = TO_JOB)            /* world wide names of a volume's disks */                              \
     X(dead, .to = TO_JOB)            /* D8: no write reaches the storage any more */                         \
-    X(network, .to = TO_JOB | TO_DEFINITION)     /* that a migration used, or that the VM has a card in */   \
-    X(passed, .to = TO_JOB)                      /* why a migration skipped other networks */                \
-    X(migrated, .to = TO_JOB)                    /* statistics of a live migration */                        \
-    X(tried, .to = TO_JOB)                       /* statistics of one that failed */                         \
-    X(saved, .to = TO_JOB)                       /* statistics of a save */                                  \
-    X(restored, .to = TO_JOB)                    /* statistics of a restore */                               \
-    X(different, .to = TO_JOB)                   /* D9: the storage is not the volume's */                   \
-    X(owner, .to = TO_JOB)                       /* D9: the other cluster that owns the storage */           \
-    X(has_nonce, .to = TO_JOB)                   /* D9: the volume can store a nonce */                      \
-    X(storage_id, .to = TO_JOB)                  /* D9: LVM UUID or Ceph fsid */                             \
+    X(network, .to = TO_JOB | TO_DEFINITION) /* the network that a migration used, or a network of the VM */ \
+    X(passed, .to = TO_JOB)                  /* why a migration skipped other networks */                    \
+    X(migrated, .to = TO_JOB)                /* statistics of a live migration */                            \
+    X(tried, .to = TO_JOB)                   /* statistics of a failed live migration */                     \
+    X(saved, .to = TO_JOB)                   /* statistics of a save */                                      \
+    X(restored, .to = TO_JOB)                /* statistics of a restore */                                   \
+    X(different, .to = TO_JOB)               /* D9: the node sees different storage */                       \
+    X(owner, .to = TO_JOB)                   /* D9: the other cluster that owns the storage */               \
+    X(has_nonce, .to = TO_JOB)               /* D9: the volume can store a nonce */                          \
+    X(storage_id, .to = TO_JOB)              /* D9: LVM UUID or Ceph fsid */                                 \
     X(busy, .to = TO_JOB, .level = 6, .size = 8) /* a live migration did not converge */                     \
-    X(stayed, .to = TO_JOB, .level = 7)          /* it has ended, and the VM runs on the source */           \
+    X(stayed, .to = TO_JOB, .level = 7)          /* the migration failed; the VM runs on the source */       \
     X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of an empty target disk */         \
     X(unfinished, .to = TO_JOB, .level = 7)               /* the check of a volume has no result */          \
     X(latency_ms, .to = TO_JOB, .level = 7)               /* of a durable write to a volume */               \
@@ -421,38 +421,38 @@ struct result_row {
     X(image, .to = TO_DEFINITION, .stored_as = "disk")                                                       \
     X(below, .to = TO_DEFINITION)    /* a backing file */                                                    \
     X(shared, .to = TO_DEFINITION)   /* a <shareable/> disk */                                               \
-    X(reserved, .to = TO_DEFINITION) /* … with SCSI reservations */                                        \
+    X(reserved, .to = TO_DEFINITION) /* a <shareable/> disk with SCSI reservations */                        \
     X(memory_mib, .to = TO_DEFINITION)                                                                       \
     X(cpus, .to = TO_DEFINITION)                                                                             \
     X(restart, .to = TO_DEFINITION)    /* why the VM needs a restart */                                      \
-    X(stuck_live, .to = TO_DEFINITION) /* it cannot migrate live before that */                              \
+    X(stuck_live, .to = TO_DEFINITION) /* the VM cannot migrate live until it restarts */                    \
     X(next_is, .to = TO_DEFINITION)    /* "done": the pending definition is in effect */                     \
     X(xml, .to = TO_SHELL)             /* a piece of the domain XML */                                       \
-    X(moved, .to = TO_SHELL)           /* what has changed */                                                \
+    X(moved, .to = TO_SHELL)           /* describes the change */                                            \
     X(disks, .to = TO_SHELL)           /* ends the definition */                                             \
     X(next, .to = TO_SHELL)            /* ends the pending definition */                                     \
     X(event, .to = TO_SHELL)           /* a snapshot that could not be kept */                               \
     X(again, .to = TO_SHELL)           /* the action must be repeated */                                     \
-    /* `images` (D10, D11). */                                                                               \
+    /* Results of `images` (D10, D11). */                                                                    \
     X(record, .to = TO_SHELL)   /* a piece of the record of image files */                                   \
     X(recorded, .to = TO_SHELL) /* ends the record */                                                        \
     X(changed, .to = TO_SHELL)  /* a VM whose files differ from its record */                                \
-    /* `processors`. */                                                                                      \
+    /* Results of `processors`. */                                                                           \
     X(features, .to = TO_SHELL)                                                                              \
     X(host_cpu, .to = TO_SHELL) /* the VM gets the CPU of each host that it moves to */                      \
     X(models, .to = TO_SHELL)                                                                                \
-    X(offers, .to = TO_SHELL)  /* words of domain/features.h */                                              \
+    X(offers, .to = TO_SHELL)  /* host features, as in domain/features.h */                                  \
     X(machine, .to = TO_SHELL) /* "UUID TYPE" of a running VM */                                             \
-    X(vm, .to = TO_SHELL)      /* the lists are this VM's */                                                 \
+    X(vm, .to = TO_SHELL)      /* the VM that the lists describe */                                          \
     X(end, .to = TO_SHELL)     /* new lists follow */                                                        \
-    /* `verify` of SharedVolume (D9). */                                                                     \
+    /* Results of SharedVolume's `verify` (D9). */                                                           \
     X(nonce, .to = TO_SHELL)                                                                                 \
     X(full, .to = TO_SHELL)      /* there is no space for the next nonce */                                  \
     X(remounted, .to = TO_SHELL) /* another file system is mounted at the path */                            \
-    /* `certificates` of the program `host`. */                                                              \
+    /* Results of `host certificates`. */                                                                    \
     X(serials, .to = TO_SHELL)                                                                               \
     X(trouble, .to = TO_SHELL)                                                                               \
-    /* `check-libvirtd` and `restart-libvirtd` of the program `host`, with `trouble`. */                     \
+    /* Results of `host check-libvirtd` and `host restart-libvirtd`, which also print `trouble`. */          \
     X(libvirtd, .to = TO_SHELL)                                                                              \
     /* For the log, for clusterctl, and for people who run an agent. */                                      \
     X(copies, .to = TO_LOG)                                                                                  \

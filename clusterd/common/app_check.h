@@ -7,20 +7,20 @@
 
 #include "common/subnet.h"
 
-#define APP_CHECK_SIZE  256 /* of the text, with its NUL */
+#define APP_CHECK_SIZE  256 /* size of the setting's text, including the NUL */
 #define APP_CHECK_FORMS "tcp:[ADDRESS:]PORT, http:[ADDRESS:]PORT[/PATH] or agent:PROGRAM [ARGUMENT...]"
-#define APP_CHECK_MS    5000 /* until a probe fails for lack of an answer */
+#define APP_CHECK_MS    5000 /* timeout of one probe */
 
 enum app_check_kind { APP_CHECK_TCP, APP_CHECK_HTTP, APP_CHECK_AGENT };
 
 struct app_check {
     enum app_check_kind kind;
-    char address[SUBNET_ADDRESS]; /* empty: those that the guest agent reports */
+    char address[SUBNET_ADDRESS]; /* empty: use the addresses that the guest agent reports */
     uint16_t port;
     char target[APP_CHECK_SIZE]; /* the HTTP path, or the program and its arguments */
 };
 
-/* An IPv6 address stands in brackets. False: the text has none of the forms. */
+/* Returns false if the text matches none of APP_CHECK_FORMS. An IPv6 address must be in brackets. */
 bool app_check_parse(const char *text, struct app_check *out);
 
 #endif

@@ -14,9 +14,9 @@
 #include "common/rc.h"
 
 #define CONNECT_TIMEOUT_MS 5000
-#define BUSY_TIMEOUT_MS    10000 /* clusterd has as many clients as it takes: one of them may go */
+#define BUSY_TIMEOUT_MS    10000 /* how long to wait for a free client slot in clusterd */
 #define BUSY_STEP_MS       50
-#define ANSWER_TIMEOUT_MS  30000 /* clusterd itself gives up on a commit long before */
+#define ANSWER_TIMEOUT_MS  30000 /* much longer than clusterd's own commit timeout */
 #define ANSWER_STEP_MS     500
 
 struct client {
@@ -74,8 +74,8 @@ static void abandon_connection(struct client *client, int fd)
     call_rest(client);
 }
 
-/* qb_ipcc_connect() would wait for ever for a daemon that hangs; its two halves let us wait in between. 0 or
- * an errno. */
+/* Returns 0 or an errno value. Connects in two steps with a timeout, because qb_ipcc_connect() would block
+ * forever if the daemon hangs. */
 static int try_connect(struct client *client)
 {
     struct pollfd p = {.events = POLLIN};
@@ -107,7 +107,7 @@ static bool is_busy(int error)
     return error == EAGAIN || error == ENOTCONN || error == ECONNRESET || error == EPIPE;
 }
 
-/* Nothing has been sent yet, so whoever is not let in may try again. */
+/* Retries while clusterd is busy. This is safe, because no request has been sent yet. */
 static int client_connect(struct client *client, struct err *err)
 {
     int error = try_connect(client);
@@ -135,7 +135,7 @@ static int make_client(struct client **client, struct err *err)
     return (*client)->connection != NULL ? 0 : client_connect(*client, err);
 }
 
-/* The request was sent: nobody knows whether it was done, and whoever repeats it must know that. */
+/* Reports a request that was sent but not answered. The hint warns that it may have been carried out. */
 static int no_answer(struct client *client, ssize_t n, struct err *err)
 {
     call_rest(client);
@@ -160,7 +160,7 @@ static int not_sent(struct client *client, ssize_t n, struct err *err)
     return unreachable(err, (int)-n);
 }
 
-/* In steps: libqb looks whether the daemon is still there only when a wait is over. */
+/* Waits in short steps, because libqb notices a dead daemon only when a wait times out. */
 static ssize_t receive(struct client *client)
 {
     ssize_t n = -ETIMEDOUT;
@@ -186,7 +186,7 @@ static int send_text(struct client *client, const char *text, size_t len, struct
     return n < 0 ? not_sent(client, n, err) : 0;
 }
 
-/* The answer's text, put together, is in client->answer then. */
+/* Receives all pieces of the reply and joins them in client->answer. */
 static int receive_text(struct client *client, struct err *err)
 {
     const struct qb_ipc_response_header *piece = (struct qb_ipc_response_header *)(void *)client->piece;

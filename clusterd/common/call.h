@@ -1,6 +1,4 @@
-/*
- * call.h - asks clusterd on this host (ipc.h).
- */
+/* call.h - sends requests to the clusterd on this host. The protocol is in ipc.h. */
 #ifndef CLUSTERD_COMMON_CALL_H
 #define CLUSTERD_COMMON_CALL_H
 
@@ -11,17 +9,19 @@
 struct client;
 
 /*
- * Sends a command and waits for its answer, 30 s at most. args is taken over, NULL for none. 0 and *result
- * (owned by the caller), or a code of rc.h and err; then *result is NULL, or lists the errors where there are
- * several (owned by the caller, too; only of `vm add`). Connects on the first call, with *client NULL, and
- * again after the connection broke.
+ * Sends a command and waits up to 30 s for the reply. Takes ownership of args, which may be NULL. Connects
+ * if *client is NULL or the connection was closed.
+ *
+ * On success, returns 0 and sets *result. On failure, returns a code from rc.h and sets err; *result is
+ * then NULL, or a list of errors if there are several (only `vm add`). The caller owns *result in both
+ * cases.
  */
 int call_clusterd(struct client **client, const char *command, struct json_object *args,
                   struct json_object **result, struct err *err);
 /* The two halves of call_clusterd(), for a caller with several connections. */
 int call_send(struct client **client, const char *command, struct json_object *args, struct err *err);
 int call_receive(struct client *client, struct json_object **result, struct err *err);
-/* Gives up its place until the next call: clusterd takes a bounded number of clients at once. */
+/* Disconnects until the next call, because clusterd accepts only a limited number of clients. */
 void call_rest(struct client *client);
 void call_free(struct client *client);
 

@@ -49,7 +49,7 @@ int cluster_address_parse(const char *text, char out[SUBNET_ADDRESS], struct err
     return 0;
 }
 
-/* The first address of a subnet, or the last one of an IPv4 subnet. */
+/* Whether the address is the first of the subnet, or the last (broadcast) address of an IPv4 subnet. */
 static bool is_boundary(const char *address, const struct subnet *net)
 {
     unsigned char bytes[SUBNET_BYTES_MAX] = {0};

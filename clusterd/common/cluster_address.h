@@ -23,8 +23,8 @@ struct host_address {
 
 /* Writes the canonical form, which is empty for "none" and "". Returns 0 or RC_USAGE. */
 int cluster_address_parse(const char *text, char out[SUBNET_ADDRESS], struct err *err);
-/* Returns the host's own address in the smallest subnet that contains `address` (canonical). NULL: the host
- * cannot hold the address, and err says why. */
+/* Returns the host's own address in the smallest subnet that contains `address`, which must be canonical.
+ * Returns NULL and sets err if the host cannot hold the address. */
 const struct host_address *cluster_address_place(const char *address, const char *host,
                                                  const struct host_address *list, unsigned n,
                                                  struct err *err);

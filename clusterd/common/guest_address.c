@@ -13,7 +13,7 @@ static bool is_address(const char *text, bool *six)
     return inet_pton(*six ? AF_INET6 : AF_INET, text, any) == 1;
 }
 
-/* "24", no more than the address has bits. */
+/* Whether the text is a valid prefix length for the address family, such as "24". */
 static bool is_prefix(const char *text, bool six)
 {
     size_t digits = strspn(text, "0123456789");

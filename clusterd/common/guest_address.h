@@ -1,5 +1,5 @@
 /*
- * guest_address.h - the addresses that a guest is to have at another site, as an operator writes them:
+ * guest_address.h - parses the IP settings that a guest gets after failover to another site, such as
  * "10.2.0.15/24,gateway=10.2.0.1,dns=10.2.0.53".
  */
 #ifndef CLUSTERD_COMMON_GUEST_ADDRESS_H
@@ -16,13 +16,13 @@ enum guest_address_kind { GUEST_ADDRESS, GUEST_GATEWAY, GUEST_DNS };
 struct guest_address {
     enum guest_address_kind kind;
     bool six;      /* IPv6 */
-    char text[64]; /* "10.2.0.15/24", or without the prefix */
+    char text[64]; /* "10.2.0.15/24"; no prefix for a gateway or DNS server */
 };
 
-/* The next one of the list, which *at is moved behind; false: there is none, or it is none (*at is not at the
- * end then). */
+/* Parses the list item at *at and advances *at. Returns false at the end of the list, or at an invalid
+ * item (*at then still points to that item). */
 bool guest_address_next(const char **at, struct guest_address *out);
-/* All of them are sound, and one is an address of the guest's own. */
+/* Whether all items are valid, and at least one of them is a GUEST_ADDRESS. */
 bool guest_address_valid(const char *text);
 
 #endif

@@ -1,29 +1,32 @@
 /*
- * image_list.h - the image files of a VM as text: what the cluster records, and what the agent is given
- * (D10).
+ * image_list.h - a text format that lists a VM's image files. The cluster stores such lists and passes
+ * them to the agent (D10).
  *
  * Each entry is "KIND,TARGET,INODE,MTIME_NS,PATH" and ends with ';' or a newline. In TARGET and PATH, %XX
  * stands for a separator, a '%', or a byte that is not printable ASCII.
  *
- * A file is identified by its path and inode number. Both are the same on every node that mounts the volume,
- * and neither changes when the guest writes. Device numbers differ between nodes and are never recorded.
+ * A file is identified by its path and inode number. Both are the same on every node that mounts the
+ * volume, and neither changes when the guest writes. Device numbers differ between nodes and are never
+ * recorded.
  */
 #ifndef CLUSTERD_COMMON_IMAGE_LIST_H
 #define CLUSTERD_COMMON_IMAGE_LIST_H
 
 #include "common/buf.h"
 
-#define IMAGE_PATH_SIZE  300              /* escaped, an entry fits one line of an agent's output */
-#define IMAGE_RECORD_MAX (32 * 1024)      /* bytes recorded for one VM */
-#define IMAGE_RULE       " (D10)"         /* ends the reason of a start that an operator can confirm */
-#define IMAGE_OPEN_MARK  ".clusterd-open" /* IMAGE + this exists while a backup or replica has it open */
+#define IMAGE_PATH_SIZE  300         /* so that an escaped entry fits one line of agent output */
+#define IMAGE_RECORD_MAX (32 * 1024) /* bytes recorded for one VM */
+#define IMAGE_RULE       " (D10)"    /* suffix of a start error that an operator can override */
+#define IMAGE_OPEN_MARK                                                                                      \
+    ".clusterd-open" /* suffix of a marker file: a backup or replica has the image open                      \
+                      */
 
 enum image_kind {
     IMAGE_DISK,    /* the file that the guest writes to */
-    IMAGE_BACKING, /* a backing file or data file of such a file */
-    IMAGE_LOST,    /* either of these, deleted or replaced while QEMU had it open (D11) */
+    IMAGE_BACKING, /* a backing file or data file of a disk */
+    IMAGE_LOST,    /* a disk or backing file that was deleted or replaced while in use (D11) */
     IMAGE_OVERLAY, /* an overlay of a disk that the VM writes to anyway: reported, never blocks a start */
-    IMAGE_KNOWN,   /* may be such an overlay: not reported, never blocks a start */
+    IMAGE_KNOWN,   /* a file that may be such an overlay: not reported, never blocks a start */
     /* Only given to the agent, never recorded: */
     IMAGE_OTHER, /* a disk of another VM, which may be an overlay */
     IMAGE_SKIP,  /* a disk of another VM that is known not to be an overlay */
@@ -46,11 +49,11 @@ bool image_list_next(const char **at, struct image_entry *out);
 bool image_list_is_valid(const char *text);
 /* Appends an entry with its ';'. The buffer stays NUL-terminated; len does not count the NUL. */
 void image_list_add(struct buf *b, const struct image_entry *entry);
-/* The same for an entry that has only a kind and a path. */
+/* Appends an entry that has only a kind and a path. */
 void image_list_add_path(struct buf *b, enum image_kind kind, const char *path);
 /* The text of a buffer that was filled by these functions; "" when it is empty. */
 const char *image_list_text(const struct buf *b);
-/* The VM ran on this file. */
+/* Whether the VM ran on this file. */
 static inline bool image_is_own(const struct image_entry *entry)
 {
     return entry->kind <= IMAGE_LOST;

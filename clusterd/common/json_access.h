@@ -11,7 +11,7 @@
 
 #include "common/json.h"
 
-/* Takes the value over. NULL is written as null. */
+/* Takes ownership of the value. NULL is written as null. */
 static inline void put_json(struct json_object *o, const char *key, struct json_object *value)
 {
     (void)json_object_object_add(o, key, value);
@@ -35,7 +35,7 @@ static inline void put_bool(struct json_object *o, const char *key, bool b)
     put_json(o, key, json_object_new_boolean(b));
 }
 
-/* Takes the value over. */
+/* Takes ownership of the value. */
 static inline void append_json(struct json_object *list, struct json_object *value)
 {
     (void)json_object_array_add(list, value);
@@ -70,7 +70,7 @@ static inline bool get_bool(struct json_object *o, const char *key)
     return json_object_get_boolean(get_json(o, key));
 }
 
-/* 0 for anything but an array. */
+/* Returns 0 if `list` is not an array. */
 static inline size_t list_length(struct json_object *list)
 {
     return json_object_is_type(list, json_type_array) ? json_object_array_length(list) : 0;

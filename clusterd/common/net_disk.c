@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* parts: how many names a source has behind its server. */
+/* `parts` is the number of path components that follow the server in a source. */
 static const struct protocol {
     const char *name, *port;
     unsigned parts;
@@ -24,7 +24,7 @@ static const struct protocol *find(const char *name)
     return NULL;
 }
 
-/* Names of hosts are ASCII, and the process may have any locale. */
+/* Avoids tolower(), because host names are ASCII and the process may have any locale. */
 static void lower(char *s)
 {
     for (; *s != '\0'; s++) {
@@ -48,7 +48,7 @@ bool net_disk_text(const char *protocol, const char *host, const char *port, con
     return snprintf(out, NET_DISK_SIZE, "%s:%s%s", protocol, rbd ? "" : server, name) < NET_DISK_SIZE;
 }
 
-/* Takes "HOST:PORT" or "[HOST]:PORT" of n bytes apart. */
+/* Parses "HOST[:PORT]" or "[HOST][:PORT]" from the first n bytes of the text. */
 static bool read_server(const char *text, size_t n, struct net_disk *out)
 {
     const char *end = text + n, *close = *text == '[' ? memchr(text, ']', n) : NULL;
@@ -108,7 +108,7 @@ bool net_disk_source(const char *disk, char out[NET_DISK_SIZE])
         end += i > 0 && *end == '/';
         end += strcspn(end, "/");
     }
-    end -= end > disk && end[-1] == '/'; /* the server's own */
+    end -= end > disk && end[-1] == '/'; /* drop the slash after the server */
     return snprintf(out, NET_DISK_SIZE, "%.*s", (int)(end - disk), disk) < NET_DISK_SIZE;
 }
 
@@ -121,7 +121,7 @@ bool net_disk_url(const char *disk, char out[NET_DISK_SIZE + 8])
                     disk + strlen(d.protocol) + 1) < NET_DISK_SIZE + 8;
 }
 
-/* How many names stand between its slashes. */
+/* Counts the slash-separated components of a path. */
 static unsigned count_names(const char *text)
 {
     unsigned n = text[0] != '\0';
@@ -151,7 +151,7 @@ const char *net_source(const char *text, char out[NET_DISK_SIZE])
     if (names < p->parts) {
         return "the pool, target or volume name is missing";
     }
-    if (names > p->parts + (p->port[0] == '\0')) { /* a pool of Ceph may have namespaces */
+    if (names > p->parts + (p->port[0] == '\0')) { /* a Ceph pool may have a namespace */
         return "it names a single disk, not the server, pool or target that holds the disks";
     }
     if (net_host_is_local(d.host)) {
@@ -161,7 +161,7 @@ const char *net_source(const char *text, char out[NET_DISK_SIZE])
         return "it is too long";
     }
     if (names == 0) {
-        out[strlen(out) - 1] = '\0'; /* the slash before the exports */
+        out[strlen(out) - 1] = '\0'; /* drop the slash after the server */
     }
     return NULL;
 }

@@ -25,7 +25,7 @@ bool ocf_agents_is_name(const char *line)
     return strncmp(line, "ocf:", 4) == 0;
 }
 
-/* "ocf:PROVIDER:TYPE": both become parts of a path. */
+/* Validates "ocf:PROVIDER:TYPE" strictly, because the provider and the type become parts of a path. */
 static int check_name(const char *line, struct err *e)
 {
     const char *type = ocf_agents_is_name(line) ? strchr(line + 4, ':') : NULL;

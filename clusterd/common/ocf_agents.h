@@ -1,7 +1,8 @@
 /*
- * ocf_agents.h - the OCF agents of a volume, in the order in which they start: a line each for an agent's
- * name
- * ("ocf:heartbeat:Filesystem") and, below it, for each of its parameters ("fstype=xfs").
+ * ocf_agents.h - the text that lists a volume's OCF agents in start order.
+ *
+ * Each agent has a line with its name ("ocf:heartbeat:Filesystem"), followed by one line for each of its
+ * parameters ("fstype=xfs").
  */
 #ifndef CLUSTERD_COMMON_OCF_AGENTS_H
 #define CLUSTERD_COMMON_OCF_AGENTS_H
@@ -10,14 +11,14 @@
 
 #include "common/err.h"
 
-#define OCF_AGENTS_SIZE 2048 /* of all lines, with the NUL */
+#define OCF_AGENTS_SIZE 2048 /* size of the whole text, including the NUL */
 #define OCF_AGENTS_MAX  8
 
-/* The next line, which *at is moved behind, as long as size allows; false: there is none. */
+/* Copies the line at *at, truncated to `size`, and advances *at. Returns false at the end of the text. */
 bool ocf_agents_next(const char **at, char *line, unsigned size);
-/* A line is an agent's name, and no parameter. */
+/* Whether the line names an agent, rather than a parameter. */
 bool ocf_agents_is_name(const char *line);
-/* 0, or RC_USAGE: what is wrong, and the remedy. */
+/* Validates the text. Returns 0, or RC_USAGE with a message and a hint in e. */
 int ocf_agents_check(const char *text, struct err *e);
 
 #endif

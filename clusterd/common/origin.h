@@ -17,13 +17,13 @@
 struct origin {
     char path[PATH_MAX];
     struct stat st;
-    const char *obstacle; /* why it cannot be reused, such as "has been modified"; NULL: it can */
+    const char *obstacle; /* why the file cannot be reused, such as "has been modified"; NULL: it can */
 };
 
-/* The record for a kept file. */
+/* Formats the record for a kept file. */
 void origin_format(const char *path, const struct stat *st, char out[ORIGIN_SIZE]);
-/* False if `image` has no kept file on the volume that is mounted at `volume`. Blocks if the storage hangs.
- */
+/* Looks for the kept file of `image` on the volume mounted at `volume`. Returns false if there is none.
+ * Blocks if the storage hangs. */
 bool origin_find(const char *image, const char *volume, struct origin *out);
 
 #endif

@@ -16,7 +16,7 @@ static bool begins_with(const char **text, const char *word)
     return true;
 }
 
-/* What a unit is in bytes, times 8; 0: it is none. */
+/* Returns the size of the unit in bits, or 0 if the text is not a unit. */
 static uint64_t read_unit(const char *text)
 {
     static const char letters[] = "kKmMgGtT";
@@ -38,7 +38,7 @@ static uint64_t read_unit(const char *text)
     } else if (begins_with(&text, "B")) {
         unit = decimal * 8;
     } else {
-        unit = binary * 8; /* "100M", as dd and rsync have it */
+        unit = binary * 8; /* a bare "M" is binary, as in dd and rsync */
     }
     (void)begins_with(&text, "/s");
     return *text == '\0' ? unit : 0;

@@ -9,8 +9,8 @@
 #define DAY 1440 /* minutes */
 
 struct hours {
-    unsigned from, to; /* minutes of the day; they may reach over midnight */
-    const char *rate;  /* what stands behind the '=' */
+    unsigned from, to; /* minutes of the day; the range may cross midnight */
+    const char *rate;  /* the text after the '=' */
 };
 
 static bool read_minute(const char *text, char end, unsigned *out)
@@ -30,7 +30,7 @@ static bool read_minute(const char *text, char end, unsigned *out)
     return text[5] == end && d[2] < 6 && *out <= DAY;
 }
 
-/* "22:00-06:00=…" */
+/* Parses the time range at the start of "22:00-06:00=RATE". */
 static bool read_hours(const char *text, struct hours *h)
 {
     if (!read_minute(text, '-', &h->from) || !read_minute(text + 6, '=', &h->to) || h->from == h->to) {

@@ -6,10 +6,11 @@
 #include "common/ocf_agents.h"
 
 #define SCRUB_MIN 3    /* a shorter value cannot be distinguished from ordinary text */
-#define CUT_MIN   4    /* the same for the start of a value at the end of a truncated text */
-#define TEXT_MAX  1024 /* of the texts that are edited here; the rest is dropped */
+#define CUT_MIN   4    /* shortest prefix of a value that is masked at the end of a truncated text */
+#define TEXT_MAX  1024 /* longer texts are truncated when they are masked */
 
-/* Each name has a blank on both sides. Free-form options, scripts and their arguments are left out. */
+/* Names of harmless parameters, each with a space on both sides. Free-form options, scripts and their
+ * arguments are deliberately not listed. */
 static const char *const allowed[] = {
     [SECRET_FENCE] =
         " action api_path api_version aptpl auth cipher cmd_prompt command_prompt debug debug_file delay"
@@ -46,7 +47,7 @@ static bool has_credentials(const char *value)
     return strchr(value, '?') != NULL || (colon != NULL && strchr(colon, '@') != NULL);
 }
 
-/* A fence device's "plug.node1" is "plug" for one node. */
+/* A fence device's per-node parameter, such as "plug.node1", is treated like "plug". */
 static bool is_harmless(enum secret_owner owner, const char *key, size_t len, const char *value)
 {
     const char *dot = owner == SECRET_FENCE ? memchr(key, '.', len) : NULL;
@@ -60,7 +61,7 @@ const char *secret_shown(enum secret_owner owner, const char *key, const char *v
     return is_harmless(owner, key, strlen(key), value) ? value : SECRET_MASK;
 }
 
-/* The value in a line of a volume's agents, if it is a secret; else NULL. */
+/* Returns the value in a line of a volume's agents if that value is a secret, otherwise NULL. */
 static char *agent_secret(char *line)
 {
     char *equals = strchr(line, '=');
@@ -81,7 +82,8 @@ void secret_mask_agent_line(char *line, size_t size)
 
 /* ---- editing a text ---- */
 
-/* Replaces each run of marked bytes by one mask. What no longer fits is cut between two characters. */
+/* Replaces each run of marked bytes with one mask. A result that is too long is truncated at a UTF-8
+ * character boundary. */
 static void mask_marked(char *text, size_t size, const bool marked[TEXT_MAX])
 {
     char out[TEXT_MAX + sizeof SECRET_MASK];
@@ -117,7 +119,7 @@ static bool starts(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* A word that may be shown: an agent's name, a harmless parameter, or what follows the secrets. */
+/* Whether the word may be shown: an agent's name, a harmless parameter, or a key that follows the secrets. */
 static bool is_plain_word(const char *at, size_t len, bool volume)
 {
     char word[TEXT_MAX];
@@ -168,7 +170,8 @@ static void add(struct buf *list, const char *value, size_t len)
     }
 }
 
-/* A program that prints a command line escapes quotes and backslashes, so the parts between them count. */
+/* A program that prints a command line escapes quotes and backslashes, so the parts of the value between
+ * these characters are listed too. */
 static void add_value(struct buf *list, const char *value)
 {
     static const char escaped[] = "'\"\\";

@@ -1,8 +1,8 @@
 /*
- * secret.h - which parameter values may be shown, and how the others are removed from a text.
+ * secret.h - decides which parameter values may be shown, and masks the other values in texts.
  *
- * A name does not tell whether its value is a secret. So every value is a secret unless its name is on the
- * allow-list in secret.c.
+ * A parameter's name does not reveal whether its value is a secret. Therefore every value counts as a
+ * secret unless its name is on the allow-list in secret.c.
  */
 #ifndef CLUSTERD_COMMON_SECRET_H
 #define CLUSTERD_COMMON_SECRET_H
@@ -26,7 +26,7 @@ void secret_mask_command(char *text, size_t size);
 
 /* Adds a parameter's value to a list for secret_scrub(), unless it is harmless. */
 void secret_collect(struct buf *list, enum secret_owner owner, const char *key, const char *value);
-/* The same for all parameters of a volume's agents. */
+/* Calls secret_collect() for all parameters of a volume's agents. */
 void secret_collect_agents(struct buf *list, const char *agents);
 /* Masks the listed values in what a program printed, in place. If the list is incomplete because memory ran
  * out, the whole text is masked. */

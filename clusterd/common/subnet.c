@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Clears what is behind the prefix. */
+/* Clears all bits after the prefix. */
 static void cut(unsigned char *bytes, unsigned size, unsigned prefix)
 {
     for (unsigned i = 0; i < size; i++) {

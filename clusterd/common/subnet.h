@@ -1,29 +1,27 @@
-/*
- * subnet.h - subnets as people write them: "10.9.0.0/24", "fd00:9::/64".
- */
+/* subnet.h - parses and formats subnets in CIDR notation, such as "10.9.0.0/24" or "fd00:9::/64". */
 #ifndef CLUSTERD_COMMON_SUBNET_H
 #define CLUSTERD_COMMON_SUBNET_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-#define SUBNET_SIZE      52 /* as text, with its NUL */
-#define SUBNET_ADDRESS   46 /* an address as text, with its NUL */
+#define SUBNET_SIZE      52 /* size of a subnet's text, including the NUL */
+#define SUBNET_ADDRESS   46 /* size of an address's text, including the NUL */
 #define SUBNET_BYTES_MAX 16
 
 struct subnet {
     bool six; /* IPv6 */
     unsigned prefix;
-    unsigned char bytes[SUBNET_BYTES_MAX]; /* its first address */
+    unsigned char bytes[SUBNET_BYTES_MAX]; /* the network address */
 };
 
-/* "10.9.0.7/24" is the subnet of that address. False: it is none. */
+/* Ignores host bits, so "10.9.0.7/24" gives 10.9.0.0/24. Returns false if the text is not a subnet. */
 bool subnet_parse(const char *text, struct subnet *out);
-/* Its own text, by which two are compared. */
+/* Writes the canonical form, so that two subnets can be compared as strings. */
 void subnet_text(const struct subnet *s, char out[SUBNET_SIZE]);
-/* The address, of 4 or 16 bytes, is in it. */
+/* Whether the subnet contains the binary address, which has 4 bytes, or 16 if `six` is set. */
 bool subnet_has(const struct subnet *s, bool six, const void *address);
-/* The same for one as text. */
+/* Whether the subnet contains the address, which is given as text. */
 bool subnet_has_text(const struct subnet *s, const char *address);
 
 #endif

@@ -11,7 +11,7 @@
 #define DIGITS_MAX   18
 #define DURATION_MAX (INT64_C(1) << 50)
 
-/* A number of tenths, without ".0". */
+/* Formats tenths as a decimal number with a unit, omitting a trailing ".0". */
 static struct unit_text tenths_text(uint64_t tenths, const char *unit)
 {
     struct unit_text t;
@@ -58,7 +58,8 @@ struct unit_text duration_text(int64_t ms)
     return t;
 }
 
-/* unit: the index of the value's unit. Integers only: every node must print the same text. */
+/* `unit` is the index of the value's unit in units[]. Avoids floating point, because every node must print
+ * the same text. */
 static struct unit_text binary_text(uint64_t value, unsigned unit)
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
@@ -82,7 +83,7 @@ struct unit_text mib_text(uint64_t mib)
     return binary_text(mib, 2);
 }
 
-/* ---- reading ---- */
+/* ---- parsing ---- */
 
 const char *decimal_parse(const char *text, uint64_t *thousandths)
 {
@@ -108,12 +109,12 @@ const char *decimal_parse(const char *text, uint64_t *thousandths)
     return text;
 }
 
-/* A number and the letters after it, in lower case. Returns the rest of the text, or NULL. */
+/* Reads a number and its unit, which is converted to lower case. Returns the rest of the text, or NULL. */
 static const char *read_quantity(const char *text, uint64_t *thousandths, struct unit_text *unit)
 {
     size_t n = 0;
 
-    /* "1,024" could be about one or about a thousand. */
+    /* Reject commas: in "1,024", the comma could be a decimal point or a thousands separator. */
     text = strchr(text, ',') == NULL ? decimal_parse(text + strspn(text, " "), thousandths) : NULL;
     if (text == NULL) {
         return NULL;
@@ -128,7 +129,8 @@ static const char *read_quantity(const char *text, uint64_t *thousandths, struct
     return text;
 }
 
-/* False: the product is greater than max. */
+/* Multiplies a number in thousandths by the unit. Returns false if the unit is 0 or the product exceeds
+ * max. */
 static bool scale(uint64_t thousandths, uint64_t unit, uint64_t max, uint64_t *out)
 {
     if (unit == 0 || thousandths / 1000 > max / unit) {
@@ -169,7 +171,7 @@ bool duration_parse(const char *text, int64_t *ms)
 
     do {
         text = read_quantity(text, &n, &unit);
-        if (text == NULL || text[-1] == 'M' || /* a month for systemd */
+        if (text == NULL || text[-1] == 'M' || /* systemd reads "M" as months */
             !scale(n, duration_unit(unit.text), DURATION_MAX - sum, &part)) {
             return false;
         }
@@ -204,7 +206,7 @@ bool size_parse(const char *text, uint64_t bare, uint64_t max, uint64_t *bytes)
     if (text == NULL || *text != '\0') {
         return false;
     }
-    if (unit.text[0] == '\0') { /* "1.5" surely means another unit */
+    if (unit.text[0] == '\0') { /* a fraction such as "1.5" suggests a forgotten unit */
         return n % 1000 == 0 && scale(n, bare, max, bytes);
     }
     return scale(n, size_unit_bytes(unit.text), max, bytes);

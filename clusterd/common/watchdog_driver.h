@@ -1,6 +1,4 @@
-/*
- * watchdog_driver.h - where Linux watchdog drivers differ from what they declare, by their identity.
- */
+/* watchdog_driver.h - quirks of Linux watchdog drivers, keyed by the driver's identity string. */
 #ifndef CLUSTERD_COMMON_WATCHDOG_DRIVER_H
 #define CLUSTERD_COMMON_WATCHDOG_DRIVER_H
 

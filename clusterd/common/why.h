@@ -1,11 +1,9 @@
-/*
- * why.h - reasons, as people read them.
- */
+/* why.h - prepares the reason of a decision for display to an operator. */
 #ifndef CLUSTERD_COMMON_WHY_H
 #define CLUSTERD_COMMON_WHY_H
 
-/* "N2: node …" cites a rule, which is for those who read the source. Returns what follows it, within
- * `why`. */
+/* Skips a leading rule number, as in "N2: node …", which is useful only to developers. Returns a pointer
+ * into `why`. */
 const char *why_plain(const char *why);
 
 #endif
