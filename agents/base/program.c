@@ -16,7 +16,7 @@
 #include "common/units.h"
 
 #define SAID_MAX  4096
-#define NO_SUCH   127 /* as a shell says it */
+#define NO_SUCH   127 /* the shell's "command not found" status */
 #define TIMED_OUT 124 /* the exit status of timeout(1) */
 #define ARGS_MAX  24
 #define FIRST_FD  3
@@ -33,18 +33,18 @@ static void become(const char *const *args, char *const *env, int out, int err)
 {
     int null = open("/dev/null", O_RDWR);
 
-    /* What is held takes the place of standard input, from which nothing is read. */
+    /* The descriptor from program_hold() replaces standard input, which the program does not read. */
     if (dup2(held >= 0 ? held : null, STDIN_FILENO) < 0 || dup2(out >= 0 ? out : null, STDOUT_FILENO) < 0 ||
         dup2(err, STDERR_FILENO) < 0 || close_range(FIRST_FD, ~0U, 0) < 0) {
         _exit(1);
     }
     (void)signal(SIGPIPE, SIG_DFL);
-    (void)signal(SIGUSR1, SIG_IGN); /* until it listens to that */
+    (void)signal(SIGUSR1, SIG_IGN); /* until the program installs its handler */
     (void)execvpe(args[0], (char *const *)(uintptr_t)args, env);
     _exit(NO_SUCH);
 }
 
-/* Reads to the end and keeps the beginning. */
+/* Reads fd until end of file, and keeps the first SAID_MAX - 1 bytes without trailing newlines. */
 static void hear(int fd, char said[SAID_MAX])
 {
     char chunk[SAID_MAX];
@@ -63,7 +63,7 @@ static void hear(int fd, char said[SAID_MAX])
     said[len] = '\0';
 }
 
-/* Asks how far it is, and keeps what it has said last. */
+/* Requests progress reports until the program closes fd, and keeps its latest output in said. */
 static void ask(int fd, pid_t pid, bool (*heard)(const char *said), char said[SAID_MAX])
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
@@ -84,8 +84,9 @@ static void ask(int fd, pid_t pid, bool (*heard)(const char *said), char said[SA
     }
 }
 
-/* out: its standard output; -1: nowhere. heard: as in program_ask(), or NULL. said: the beginning of its
- * standard error, or the end. 0, or RC_FAILED. */
+/* Runs the program and stores its wait status. out is its standard output, or -1 for /dev/null. heard is
+ * as in program_ask(), or NULL. said gets the start of its standard error or, with heard, the end. Returns
+ * RC_OK, or RC_FAILED if the program could not be started. */
 static int run_to_end(const char *const *args, char *const *env, int out, bool (*heard)(const char *said),
                       char said[SAID_MAX], int *status, struct err *e)
 {

@@ -1,6 +1,4 @@
-/*
- * program.h - another program, run to its end.
- */
+/* program.h - runs an external program and waits for it to exit. */
 #ifndef CLUSTERD_AGENTS_PROGRAM_H
 #define CLUSTERD_AGENTS_PROGRAM_H
 
@@ -10,36 +8,38 @@
 #include "common/err.h"
 
 /*
- * Runs args[0], looked for in PATH, with nothing on its standard input. args ends with NULL. RC_OK: it has
- * ended with 0. RC_NOT_FOUND: this host has no such program; else RC_FAILED, and e has its last line of
- * standard error.
+ * Runs args[0], found through PATH, with no input. args is NULL-terminated. Returns RC_OK for exit status
+ * 0, RC_NOT_FOUND if the program is not installed, or RC_FAILED with the last line of its standard error
+ * in e.
  */
 int program_run(const char *const *args, struct err *e);
 
 /*
- * The same, with env (NULL-terminated, borrowed) as its whole environment. Returns its exit status, or -1 if
- * it did not exit normally. e always gets its last line of standard error.
+ * Like program_run(), with env (NULL-terminated, borrowed) as the whole environment. Returns the exit
+ * status, or -1 if the program did not exit normally. e always gets the last line of its standard error.
  */
 int program_status(const char *const *args, char *const *env, struct err *e);
 
-/* The same as program_run(), but the program is terminated after `seconds`. e names its first three words. */
+/* Like program_run(), but terminates the program after `seconds`. Errors quote the first three words of
+ * the command. */
 int program_run_within(const char *const *args, int seconds, struct err *e);
 
-/* The same as program_run(); out (initialised) gets what it has printed. */
+/* Like program_run(), and appends the program's standard output to out, which must be initialised. */
 int program_read(const char *const *args, struct buf *out, struct err *e);
 
-/* The same; what it says of its progress is shown as our standard error. */
+/* Like program_run(), but redirects the program's standard output (its progress) to our standard error. */
 int program_show(const char *const *args, struct err *e);
 
 /*
- * The same as program_run(), of one of QEMU's that takes long: SIGUSR1 asks it twice a second how far it is,
- * and heard() gets what it says, or "" when that was nothing. Once that returns false, it is ended.
+ * Like program_run(), for a long-running QEMU tool. Sends SIGUSR1 twice a second to request a progress
+ * report, and passes the report to heard(), or "" if none came. If heard() returns false, the program is
+ * terminated.
  */
 int program_ask(const char *const *args, bool (*heard)(const char *said), struct err *e);
 
 /*
- * What is run from now on keeps this descriptor open (-1: none): a lock then lasts until it has ended, also
- * if this process is killed before.
+ * Makes all programs started from now on inherit fd (-1: none). A lock on fd then lasts until the program
+ * exits, even if this process is killed first.
  */
 void program_hold(int fd);
 

@@ -1,7 +1,7 @@
 /*
- * qmp.h - commands to the QEMU of a VM (QEMU's machine protocol).
+ * qmp.h - sends QEMU Machine Protocol (QMP) commands to a VM's QEMU process.
  *
- * libvirt takes incremental backups of qcow2 images alone; QEMU itself counts the changes of any disk.
+ * libvirt supports incremental backups only for qcow2 images, but QEMU can track the changes of any disk.
  */
 #ifndef CLUSTERD_AGENTS_QMP_H
 #define CLUSTERD_AGENTS_QMP_H
@@ -12,30 +12,31 @@
 #include "common/err.h"
 
 struct qmp {
-    /* Sends one command as JSON; *answer is owned by the caller. RC_NOT_FOUND: that QEMU has gone. */
+    /* Sends one command as JSON; the caller owns *answer. Returns RC_NOT_FOUND if QEMU has exited. */
     int (*send)(void *ctx, const char *command, char **answer, struct err *e);
     void *ctx;
 };
 
-/* Through libvirt, which lets one command after the other pass. */
+/* Initialises q to send commands through libvirt, which serialises them. */
 void qmp_of_domain(struct qmp *q, virDomainPtr dom);
 /*
- * args is taken over, NULL for none. RC_OK and *result (owned by the caller; result may be NULL when it is
- * not wanted); RC_USAGE: this QEMU does not have the command; RC_FAILED: e has QEMU's own words.
+ * Executes a command. Takes ownership of args, which may be NULL. On RC_OK the caller owns *result; pass
+ * NULL to discard the result. Returns RC_USAGE if this QEMU lacks the command, or RC_FAILED with QEMU's
+ * error message in e.
  */
 int qmp_call(const struct qmp *q, const char *command, struct json_object *args, struct json_object **result,
              struct err *e);
 
 /*
- * An object of the members that `members` names, each with the kind of its value: "node:s count:i sound:b
- * data:o" takes a text, an int64_t, a bool, and an object, which is taken over.
+ * Builds a JSON object from a list of "name:type" pairs. For example, "node:s count:i sound:b data:o"
+ * takes a string, an int64_t, a bool and a JSON object. Takes ownership of object arguments.
  */
 struct json_object *qmp_object(const char *members, ...);
-/* {"type": type, "data": data}: a step of a transaction. data is taken over. */
+/* Returns {"type": type, "data": data}, one action of a QMP transaction. Takes ownership of data. */
 struct json_object *qmp_action(const char *type, struct json_object *data);
-/* A member's text, or "". */
+/* Returns a member's value as a string, or "" if the member is missing. */
 const char *qmp_text(struct json_object *o, const char *member);
-/* A member, which may be deeper: "inserted.image". NULL: there is none. */
+/* Returns the member at a dotted path such as "inserted.image", or NULL if it is missing. */
 struct json_object *qmp_member(struct json_object *o, const char *path);
 
 #endif
