@@ -13,8 +13,8 @@
 #define RECORDS_MAX 262144 /* a larger file is ignored, and replaced */
 
 struct record {
-    uint64_t key;   /* of the image's path and clusterd's session */
-    uint64_t index; /* the journal had reached this entry before the image was read */
+    uint64_t key;   /* hash of the image's path and clusterd's session */
+    uint64_t index; /* the journal index before the image was read */
     uint64_t chain;
 };
 

@@ -1,8 +1,9 @@
 /*
- * backing_cache.h - remembers the backing files of other VMs' disks between runs of the agent.
+ * backing_cache.h - caches the backing files of other VMs' disks between runs of the agent.
  *
- * Before a start, the agent reads the header of other VMs' disks (D10). Starting n VMs would thus read n * n
- * headers. One reading is enough for every start that was requested before it.
+ * Before a start, the agent reads the headers of other VMs' disks (D10). Without a cache, starting n VMs
+ * would read n * n headers. A cached result is valid for every start that was requested before the header
+ * was read.
  */
 #ifndef CLUSTERD_AGENTS_BACKING_CACHE_H
 #define CLUSTERD_AGENTS_BACKING_CACHE_H
@@ -16,20 +17,23 @@
 
 struct backing_cache {
     const char *directory;        /* borrowed */
-    char file[PATH_MAX];          /* "": nothing is remembered */
+    char file[PATH_MAX];          /* "" if caching is disabled */
     uint64_t session, now, since; /* see the agent's parameter `images_time` */
     struct buf stored, added;     /* arrays of records; the stored ones are sorted */
 };
 
-/* A backing chain is summarized as a Bloom filter: the union of these bits of its files. */
+/* Returns the Bloom filter bits of one file. A backing chain is summarized as the union of its files'
+ * bits. */
 uint64_t backing_bits(dev_t dev, uint64_t inode);
 
-/* times: "SESSION NOW SINCE". With any other text, or if the file cannot be read, the cache is empty. */
+/* Loads the cache. times is "SESSION NOW SINCE". With any other text, or if the file cannot be read, the
+ * cache is empty. */
 void backing_cache_open(struct backing_cache *c, const char *directory, const char *times);
-/* False: the image has not been read since `since`. */
+/* Looks up the summary of the image's backing chain. Returns false if the image has not been read since
+ * c->since. */
 bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_t *chain);
 void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chain);
-/* Stores what was put, if possible, and frees the memory. */
+/* Saves the added records, if possible, and frees the cache. */
 void backing_cache_close(struct backing_cache *c);
 
 #endif

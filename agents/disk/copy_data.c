@@ -18,7 +18,7 @@
 
 #define CHUNK     (8u << 20)
 #define CHUNK_MIN (64u << 10)
-#define BLOCK     (64u << 10) /* zeros of that size stay a hole */
+#define BLOCK     (64u << 10) /* all-zero blocks of this size are not written */
 #define SAY_MS    500
 #define PAUSE_MS  50
 
@@ -27,9 +27,9 @@ struct copy {
     struct copy_pace *pace;
     int from, to;
     const char *from_name, *to_name;
-    char *block;       /* owned; NULL: the kernel copies */
-    off_t behind;      /* what was written last, and may not be on the disk yet */
-    size_t behind_len; /* 0: nothing */
+    char *block;       /* owned buffer; NULL while copy_file_range() works */
+    off_t behind;      /* offset of the last chunk written, maybe not on disk yet */
+    size_t behind_len; /* its length; 0 if there is none */
     struct err *e;
 };
 
@@ -40,7 +40,7 @@ uint64_t copy_data_size(const struct stat *st)
     return allocated < size ? allocated : size;
 }
 
-/* ---- pace ---- */
+/* ---- progress and rate limit ---- */
 
 static void say(struct copy_pace *p)
 {
@@ -54,7 +54,8 @@ static void say(struct copy_pace *p)
     }
 }
 
-/* Waits until so much may have been copied. What was not used while the storage was slower is lost. */
+/* Sleeps until the rate limit allows the bytes copied so far. Allowance that went unused while the storage
+ * was slow is dropped once it exceeds one second's worth. */
 static void keep_pace(struct copy_pace *p)
 {
     for (;;) {
@@ -86,14 +87,14 @@ static int next_chunk(struct copy *c)
 
 /* ---- writing ---- */
 
-/* A full volume pauses the VMs that write there: so this ends before it is. */
+/* Fails before the volume fills up, because a full volume pauses the VMs that write to it. */
 static int check_room(struct copy *c, uint64_t need)
 {
     struct statvfs fs;
     uint64_t room;
 
     if (fstatvfs(c->to, &fs) < 0) {
-        return RC_OK; /* what cannot be known refuses nothing */
+        return RC_OK; /* free space is unknown: continue */
     }
     room = (uint64_t)fs.f_bavail * fs.f_frsize;
     if (room >= need + VOLUME_RESERVE) {
@@ -117,14 +118,16 @@ static int fail_write(struct copy *c)
     return err_set(c->e, RC_IO, "cannot write '%s': %s", c->to_name, strerror(errno));
 }
 
-/* Nobody reads either of them here next, and another host may write there. */
+/* Drops a range of both files from the page cache. This host will not read it next, and another host may
+ * write it. */
 static void forget(const struct copy *c, off_t at, off_t len)
 {
     (void)posix_fadvise(c->from, at, len, POSIX_FADV_DONTNEED);
     (void)posix_fadvise(c->to, at, len, POSIX_FADV_DONTNEED);
 }
 
-/* Two chunks at most are in memory only: so progress is real, and the sync at the end short. */
+/* Starts writeback of this chunk and waits for the previous one. At most two chunks are then unwritten, so
+ * the reported progress is accurate and the final fsync is short. */
 static int write_behind(struct copy *c, off_t at, size_t len)
 {
     static const unsigned all =
@@ -167,7 +170,7 @@ static int write_all(struct copy *c, const char *data, size_t len, off_t at)
 
 /* ---- reading ---- */
 
-/* Copies up to len bytes by way of this process. How many, or a negative code. */
+/* Copies up to len bytes with pread() and pwrite(). Returns the number of bytes, or a negative error code. */
 static ssize_t copy_by_hand(struct copy *c, off_t at, size_t len)
 {
     ssize_t n = pread(c->from, c->block, len < CHUNK ? len : CHUNK, at);
@@ -187,7 +190,8 @@ static ssize_t copy_by_hand(struct copy *c, off_t at, size_t len)
     return n;
 }
 
-/* By the kernel, or by the file server alone, where both files are in one file system; else by hand. */
+/* Copies up to len bytes with copy_file_range(), which the kernel or file server handles within one file
+ * system. Falls back to copy_by_hand(). */
 static ssize_t copy_some(struct copy *c, off_t at, size_t len)
 {
     loff_t in = at, out = at;
@@ -213,7 +217,7 @@ static size_t chunk_size(const struct copy_pace *p)
     return p->limit == 0 || tenth > CHUNK ? CHUNK : tenth < CHUNK_MIN ? CHUNK_MIN : (size_t)tenth;
 }
 
-/* Copies [at, end), which is data. */
+/* Copies the data extent [at, end). */
 static int copy_extent(struct copy *c, off_t at, off_t end)
 {
     while (at < end) {
@@ -247,7 +251,7 @@ static int copy_extents(struct copy *c, off_t size)
             return RC_OK; /* only a hole is left */
         }
         end = data < 0 ? size : lseek(c->from, data, SEEK_HOLE);
-        data = data < 0 ? at : data; /* a file system that does not tell */
+        data = data < 0 ? at : data; /* SEEK_DATA is not supported */
         if (end <= data) {
             return err_set(c->e, RC_IO, "cannot read '%s': %s", c->from_name, strerror(errno));
         }
@@ -257,7 +261,7 @@ static int copy_extents(struct copy *c, off_t size)
     return rc;
 }
 
-/* ---- the whole ---- */
+/* ---- copying a whole file ---- */
 
 int copy_data(struct copy_pace *p, int from, const char *from_name, int to, const char *to_name,
               struct err *e)
@@ -274,7 +278,7 @@ int copy_data(struct copy_pace *p, int from, const char *from_name, int to, cons
         return err_set(e, RC_IO, "cannot access '%s': %s", from_name, strerror(errno));
     }
     if (ioctl(to, FICLONE, from) < 0) {
-        forget(&c, 0, 0); /* another host has written it */
+        forget(&c, 0, 0); /* cached pages may be stale */
         rc = check_room(&c, copy_data_size(&st));
         rc = rc == RC_OK && ftruncate(to, st.st_size) < 0 ? fail_write(&c) : rc;
         rc = rc == RC_OK ? copy_extents(&c, st.st_size) : rc;
@@ -295,7 +299,7 @@ enum difference { SAME, DATA, ZEROS };
 void copy_bypass_cache(int fd)
 {
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-    (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_DIRECT); /* where that fails, QEMU uses the cache too */
+    (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_DIRECT); /* if this fails, QEMU uses the cache too */
 }
 
 int copy_read(int fd, void *out, size_t len, uint64_t at)
@@ -322,7 +326,8 @@ static uint64_t align_up(uint64_t n)
     return (n + COPY_ALIGN - 1) / COPY_ALIGN * COPY_ALIGN;
 }
 
-/* The aligned start of the first data at or after `at`, which is aligned. */
+/* Returns the offset of the first data at or after `at`, rounded down to COPY_ALIGN, or UINT64_MAX if only
+ * a hole follows. `at` must be aligned. */
 static uint64_t next_data(int fd, uint64_t at)
 {
     off_t data = lseek(fd, (off_t)at, SEEK_DATA);

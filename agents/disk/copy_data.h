@@ -1,8 +1,8 @@
 /*
- * copy_data.h - the bytes of a file in a new one.
+ * copy_data.h - copies a file's contents to a new file, or updates an existing copy.
  *
- * Where the file system can, both share them (a reflink: the same time for any size). Else its data alone are
- * copied, so that the new file is as sparse as the old one.
+ * If the file system supports reflinks, the two files share their blocks, which takes the same time for
+ * any size. Otherwise holes are skipped, so that the new file is as sparse as the original.
  */
 #ifndef CLUSTERD_AGENTS_COPY_DATA_H
 #define CLUSTERD_AGENTS_COPY_DATA_H
@@ -14,19 +14,19 @@
 
 #include "common/err.h"
 
-/* How far all copies of one action are. */
+/* The progress and rate limit shared by all copies of one agent action. */
 struct copy_pace {
-    uint64_t total, done; /* bytes: of all files, and of what is in the new ones */
-    uint64_t copied;      /* … of that by copying */
-    uint64_t limit;       /* bytes a second; 0: as fast as it goes */
-    long began_ms;        /* since when the limit counts */
-    uint64_t began_at;    /* `copied` then */
+    uint64_t total, done; /* bytes in all files; bytes completed */
+    uint64_t copied;      /* bytes actually copied, not reflinked or skipped */
+    uint64_t limit;       /* bytes per second; 0: unlimited */
+    long began_ms;        /* start of the rate limit's current period */
+    uint64_t began_at;    /* the value of `copied` at began_ms */
     long said_ms;
-    uint64_t unchanged; /* bytes that the target had already */
+    uint64_t unchanged; /* bytes that already matched on the target */
     pid_t qemu;         /* if not 0, the copy fails once this process has exited */
 };
 
-#define COPY_ALIGN 4096 /* of offsets, lengths and buffers, for O_DIRECT */
+#define COPY_ALIGN 4096 /* O_DIRECT alignment of offsets, lengths and buffers */
 
 /* An original and its copy. */
 struct copy_pair {
@@ -34,12 +34,12 @@ struct copy_pair {
     const char *from_name, *to_name;
 };
 
-/* The bytes that a file takes on its volume, which are what there is to copy. */
+/* Returns the number of bytes to copy: the file's allocated size, at most its length. */
 uint64_t copy_data_size(const struct stat *st);
 /*
- * Fills the empty file `to` with what `from` has, and syncs it; their names are for messages. Prints
- * "progress: FRACTION remaining=BYTES total=BYTES" at most twice a second. RC_OK, RC_IO (a full volume too),
- * or RC_FAILED once bounded_cancelled().
+ * Copies `from` into the empty file `to`, and syncs `to`. The names are for messages. Prints "progress:
+ * FRACTION remaining=BYTES total=BYTES" at most twice a second. Returns RC_OK, RC_IO (also for a full
+ * volume), or RC_FAILED if the action is cancelled.
  */
 int copy_data(struct copy_pace *p, int from, const char *from_name, int to, const char *to_name,
               struct err *e);
@@ -48,15 +48,14 @@ int copy_data(struct copy_pace *p, int from, const char *from_name, int to, cons
 
 /* Like copy_data(), for a `to` with any contents. Both descriptors bypass the page cache afterwards. */
 int copy_all_changes(struct copy_pace *p, const struct copy_pair *f, struct err *e);
-/* After copy_all_changes(): the same for the bytes from `at` to `end`. Call copy_finish() after the last
- * part. */
+/* Repeats copy_all_changes() for the bytes from `at` to `end`. Call copy_finish() after the last range. */
 int copy_changes(struct copy_pace *p, const struct copy_pair *f, uint64_t at, uint64_t end, struct err *e);
 /* Gives the copy the original's size, and syncs it. */
 int copy_finish(const struct copy_pair *f, struct err *e);
 
-/* The page cache may be stale if QEMU or another host writes the file. */
+/* Switches fd to direct I/O, because the page cache may be stale if QEMU or another host writes the file. */
 void copy_bypass_cache(int fd);
-/* Reads an aligned range. Bytes after the end of the file are zeros. 0, or -1 with errno. */
+/* Reads an aligned range, padded with zeros after the end of the file. Returns 0, or -1 with errno set. */
 int copy_read(int fd, void *out, size_t len, uint64_t at);
 
 #endif

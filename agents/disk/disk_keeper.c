@@ -22,19 +22,19 @@
 #include "base/ocf.h"
 #include "base/qemu.h"
 
-#define STAMPS      "/run/clusterd/stamps" /* VOLUME: a link to this node's stamp there */
+#define STAMPS      "/run/clusterd/stamps" /* per volume, a link to this node's stamp file */
 #define KEEPERS     "/run/clusterd/disks"  /* UUID.lock: held by the VM's keeper */
 #define VOLUMES_MAX 64
 
-#define ANSWER_MS 6000 /* a volume that hangs costs a start no more */
-#define WAIT_MS   1500 /* for the end of a keeper whose QEMU has just ended */
+#define ANSWER_MS 6000 /* the longest that a hung volume delays a start */
+#define WAIT_MS   1500 /* wait for the keeper of a QEMU that just exited */
 #define COMES_MS  10000
 #define LOOK_MS   100
-#define END_MS    500 /* one that waits for a volume that hangs cannot be ended */
+#define END_MS    500 /* a keeper blocked on a hung volume cannot exit */
 
-#define NAME_ALL 33 /* as hash_hex() */
+#define NAME_ALL 33 /* buffer size for hash_hex() */
 
-/* What a keeper holds. */
+/* The stamp files on which this process holds locks, one per volume. */
 static struct {
     char link[PATH_MAX];
     int fd;
@@ -43,7 +43,7 @@ static unsigned volumes;
 
 /* ---- the keeper ---- */
 
-/* Tries again for a while: who has just ended a VM lets go a moment later. */
+/* Retries a busy lock until the deadline, because a keeper releases its locks shortly after its VM stops. */
 static int take(const struct disk_locks *l, const char *stamp, const char *off, long until, struct err *e)
 {
     int fd;
@@ -54,7 +54,7 @@ static int take(const struct disk_locks *l, const char *stamp, const char *off, 
     return fd;
 }
 
-/* On each volume that works here: two hosts that have one in common see each other. */
+/* Takes the locks on every usable volume, so that two hosts detect a conflict if they share any volume. */
 static int take_all(const struct disk_locks *l, const char *off, struct err *e)
 {
     long until = ocf_now_ms() + WAIT_MS;
@@ -77,7 +77,8 @@ static int take_all(const struct disk_locks *l, const char *off, struct err *e)
     return fd == RC_BUSY ? fd : RC_OK;
 }
 
-/* A volume that this host gives up could not be unmounted. False: nothing is left to hold. */
+/* Releases the locks on volumes that this host is leaving, because an open file prevents unmounting.
+ * Returns false if no locks remain. */
 static bool let_go(void)
 {
     bool holds = false;
@@ -92,7 +93,8 @@ static bool let_go(void)
     return holds;
 }
 
-/* Until no QEMU of the VM is left; one may come until then. */
+/* Waits until the VM has no QEMU process. If QEMU has not started yet, waits for it up to the deadline
+ * `until`. */
 static void keep(const char *uuid, int hangup, long until)
 {
     struct signalfd_siginfo info;
@@ -108,12 +110,12 @@ static void keep(const char *uuid, int hangup, long until)
         }
         if (p[1].fd >= 0) {
             (void)close(p[1].fd);
-            ocf_sleep_ms(p[1].revents != 0 ? 5 : 0); /* C4: it may have its last writes before it */
+            ocf_sleep_ms(p[1].revents != 0 ? 5 : 0); /* QEMU may still be finishing writes (C4) */
         }
     }
 }
 
-/* What tells these disks from others: a keeper has it in its note. */
+/* Returns a hash that identifies this set of disks. The keeper records the hash in its lock file. */
 static const char *name_all(const struct disk_locks *l, char out[NAME_ALL])
 {
     struct hash sum = {0, 0};
@@ -125,12 +127,13 @@ static const char *name_all(const struct disk_locks *l, char out[NAME_ALL])
     return out;
 }
 
-/* The answer is a text if the disks are in use, else nothing. */
+/* The keeper's main function. Writes an error message to `answer` if the disks are in use, and otherwise
+ * just closes `answer`. */
 static void __attribute__((noreturn))
 be_keeper(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off, int answer)
 {
     struct err e = ERR_INIT;
-    long until = use == DISK_RUNS ? 0 : ocf_now_ms() + COMES_MS; /* a volume may hang for longer */
+    long until = use == DISK_RUNS ? 0 : ocf_now_ms() + COMES_MS; /* set before I/O that may hang */
     char all[NAME_ALL];
     sigset_t hup;
     int hangup, own;
@@ -140,13 +143,13 @@ be_keeper(const char *uuid, const struct disk_locks *l, enum disk_use use, const
     (void)sigemptyset(&hup);
     (void)sigaddset(&hup, SIGHUP);
     (void)sigprocmask(SIG_SETMASK, &hup, NULL);
-    /* C3: nothing of the agent's may stay open, least of all the VM's lock. */
+    /* Close all descriptors inherited from the agent, especially the VM's lock (C3). */
     (void)dup2(answer, 0);
     (void)close_range(1, ~0U, 0);
     hangup = signalfd(-1, &hup, SFD_CLOEXEC);
     own = lock_take(KEEPERS, uuid, 0, NULL);
     if (own < 0 || hangup < 0) {
-        _exit(0); /* another one is faster */
+        _exit(0); /* another keeper started first */
     }
     lock_note(own, name_all(l, all));
     if (take_all(l, use == DISK_STARTS ? off : NULL, &e) == RC_BUSY) {
@@ -155,15 +158,15 @@ be_keeper(const char *uuid, const struct disk_locks *l, enum disk_use use, const
     }
     (void)close(0);
     if (volumes == 0) {
-        _exit(0); /* the VM may get one when a volume works again */
+        _exit(0); /* no usable volume; a later call may succeed */
     }
     keep(uuid, hangup, until);
     _exit(0);
 }
 
-/* ---- who starts one ---- */
+/* ---- starting and stopping a keeper ---- */
 
-/* The keeper's parent is the host's first process. */
+/* Forks twice, so that the keeper becomes a child of init. */
 static void leave(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off,
                   int answer)
 {
@@ -180,7 +183,8 @@ static void leave(const char *uuid, const struct disk_locks *l, enum disk_use us
     }
 }
 
-/* RC_OK also when it does not answer: what it waits for is no reason to keep the VM down. */
+/* Waits for the keeper's answer. A timeout also returns RC_OK, because a hung volume must not block the
+ * VM. */
 static int hear(int fd, struct err *e)
 {
     long until = ocf_now_ms() + ANSWER_MS;
@@ -200,7 +204,7 @@ static int hear(int fd, struct err *e)
     return n > 0 ? err_set(e, RC_BUSY, "%.*s", (int)n, text) : RC_OK;
 }
 
-/* A keeper that lives gets the signal. */
+/* Sends the signal to the VM's keeper, if one is running. */
 static void tell(const char *uuid, int sig)
 {
     char note[128];
@@ -224,7 +228,7 @@ void disk_keeper_end(const char *uuid)
     }
 }
 
-/* A running VM has got other disks since. */
+/* Returns true if the running keeper was started for a different set of disks. */
 static bool has_others(const char *uuid, const struct disk_locks *l)
 {
     char note[128], all[NAME_ALL];

@@ -1,8 +1,10 @@
 /*
- * disk_keeper.h - the process that holds a VM's disk locks (disk_lock.h) for as long as its QEMU lives.
+ * disk_keeper.h - the keeper, a process that holds a VM's disk locks (disk_lock.h) while the VM's QEMU
+ * runs.
  *
- * It belongs to nobody: clusterd and libvirt may end and start again. It needs no storage but the volumes of
- * type directory. One that hangs or is lost holds up no VM: claims and fencing are the barrier (C7).
+ * The keeper is detached, so clusterd and libvirt can restart without affecting it. It needs only volumes
+ * of type `directory`. A hung or missing keeper never blocks a VM, because safety depends on claims and
+ * fencing (C7).
  */
 #ifndef CLUSTERD_AGENTS_DISK_KEEPER_H
 #define CLUSTERD_AGENTS_DISK_KEEPER_H
@@ -11,22 +13,23 @@
 #include "domain/domain.h"
 
 enum disk_use {
-    DISK_STARTS,  /* nobody else may have them */
-    DISK_ARRIVES, /* by live migration: for a while both hosts have them */
-    DISK_RUNS,    /* the VM has them already, and may be without its locks, or have those of other disks */
+    DISK_STARTS,  /* the VM starts: no other VM may use its disks */
+    DISK_ARRIVES, /* live migration: both hosts use the disks for a while */
+    DISK_RUNS,    /* the VM already runs; its locks may be missing or outdated */
 };
 
 /*
- * Leaves a keeper, unless the VM has one or needs none. off: as in disk_lock.h. RC_OK; or RC_BUSY, and e says
- * who has which disk.
+ * Starts a keeper, unless the VM already has one or needs none. For off, see disk_locks_take(). Returns
+ * RC_OK, or RC_BUSY with the disk and its holder in e.
  */
 int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off, struct err *e);
-/* RC_BUSY, and e says where, if a VM on any host has locked that disk. No lock is kept. */
+/* Returns RC_BUSY, with the holder in e, if a VM on any host has locked the disk. Keeps no lock. */
 int disk_keeper_probe(const char *disk, struct err *e);
-/* Ends it: the VM does not run here. */
+/* Terminates the VM's keeper. Call this when the VM does not run on this host. */
 void disk_keeper_end(const char *uuid);
 
-/* This host's keepers use the volume with that stamp; from now on, and until it is to be unmounted. */
+/* disk_keeper_join() lets this host's keepers take locks on the volume's stamp file. disk_keeper_leave()
+ * makes them release those locks, so that the volume can be unmounted. */
 void disk_keeper_join(const char *volume, const char *stamp);
 void disk_keeper_leave(const char *volume);
 

@@ -21,7 +21,7 @@
 
 #define STAMP ".stamp"
 
-/* ---- which disks ---- */
+/* ---- identifying disks ---- */
 
 void disk_locks_add(struct disk_locks *l, const char *id, const char *path)
 {
@@ -34,7 +34,8 @@ void disk_locks_add(struct disk_locks *l, const char *id, const char *path)
     }
 }
 
-/* At a server: by its text, which is the same in each definition; of Ceph with the cluster that is meant. */
+/* Builds the ID of a network disk from its address, which is the same in every definition. For Ceph
+ * without a host, appends the ID of the configured cluster. Returns false if path is not a network disk. */
 static bool is_served(const char *path, char id[DISK_ID_SIZE])
 {
     char cluster[DISK_ID_SIZE - NET_DISK_SIZE] = "";
@@ -50,7 +51,8 @@ static bool is_served(const char *path, char id[DISK_ID_SIZE])
     return true;
 }
 
-/* By a name that is the same on each host. LVM knows its volumes also where they are not active. */
+/* Finds an ID for the disk that is the same on every host, or returns false. LVM identifies inactive
+ * logical volumes too. */
 static bool is_known(const char *path, char id[DISK_ID_SIZE])
 {
     struct stat st;
@@ -61,7 +63,7 @@ static bool is_known(const char *path, char id[DISK_ID_SIZE])
     }
     if (stat(path, &st) == 0 && S_ISBLK(st.st_mode)) {
         if (drbd_disk(st.st_rdev, id, &rc, NULL)) {
-            return id[0] != '\0'; /* also of a copy that is behind: its VM may run on the other one's data */
+            return id[0] != '\0'; /* even if outdated: the VM may use the peer's data */
         }
         if (disk_id("/sys", st.st_rdev, id)) {
             return true;
@@ -85,7 +87,7 @@ void disk_locks_of(const struct domain *d, struct disk_locks *out)
     }
 }
 
-/* ---- the locks ---- */
+/* ---- taking locks ---- */
 
 static int byte(int fd, int cmd, const struct disk_lock *disk, struct flock *l)
 {
@@ -109,7 +111,7 @@ static int take_own(const struct disk_locks *l, int fd, struct err *e)
     return RC_OK;
 }
 
-/* Whether one of the disks is in use at the node that has the stamp. */
+/* Returns RC_BUSY if the node that owns this stamp file has locked one of the disks. */
 static int look_at(const struct disk_locks *l, int folder, const char *stamp, struct err *e)
 {
     AUTO_CLOSE int fd = openat(folder, stamp, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -125,7 +127,7 @@ static int look_at(const struct disk_locks *l, int folder, const char *stamp, st
     return rc;
 }
 
-/* "node1.stamp" is one of "node3 node1". */
+/* Returns true if the stamp file's node is in the list; for example, "node1.stamp" is in "node3 node1". */
 static bool is_among(const char *stamp, const char *names)
 {
     size_t len = strlen(stamp) - strlen(STAMP);

@@ -1,10 +1,13 @@
 /*
- * disk_lock.h - locks on block devices, and disks at servers, that hold between hosts: a second wall (C7).
+ * disk_lock.h - cross-host locks for block devices and network disks, as an extra safeguard (C7).
  *
- * QEMU's image locks on a block device end at its host, and a server may have none. So who writes to one
- * holds a lock on the volumes of type directory: on a byte of its node's stamp there (.clusterd/NODE.stamp).
- * Which byte, the disk's own name says (disk_id.h), so all hosts mean the same one. Whoever takes it locks
- * first and then looks at the other nodes' stamps: of two at the same moment at least one sees the other.
+ * QEMU's image locks on a block device apply only within one host, and a storage server may have no locks.
+ * A node that writes to such a disk therefore locks one byte of its stamp file (.clusterd/NODE.stamp) on
+ * the volumes of type `directory`. The byte's offset is a hash of the disk's ID (disk_id.h), so it is the
+ * same on all hosts.
+ *
+ * A node first takes its own lock and then checks the other nodes' stamp files. If two nodes do so
+ * simultaneously, at least one of them sees the other's lock.
  */
 #ifndef CLUSTERD_AGENTS_DISK_LOCK_H
 #define CLUSTERD_AGENTS_DISK_LOCK_H
@@ -17,9 +20,9 @@
 #define DISK_LOCKS_MAX 64
 
 struct disk_lock {
-    const char *path; /* borrowed: as the definition names it; for messages */
+    const char *path; /* borrowed from the definition; for messages */
     off_t at;
-    bool shared; /* <shareable/>: it excludes only VMs that want the disk for themselves */
+    bool shared; /* <shareable/>: conflicts only with exclusive use */
 };
 
 struct disk_locks {
@@ -27,16 +30,19 @@ struct disk_locks {
     unsigned n;
 };
 
-/* Adds the disk of that name (disk_id.h). */
+/* Adds a lock for the disk with this ID (disk_id.h). */
 void disk_locks_add(struct disk_locks *l, const char *id, const char *path);
-/* The block devices and servers' disks that a domain writes to. Those that are this
- * host's alone, or that nobody can tell from others, are left out. */
+/* Lists the locks for the domain's writable block devices and network disks. Omits disks that are local to
+ * this host or have no unique ID. */
 void disk_locks_of(const struct domain *d, struct disk_locks *out);
 
 /*
- * Takes the locks on the volume with this node's stamp. off: the names, with blanks, of nodes that are known
- * to be off: a file server may keep their locks for a while. NULL: the other nodes are not looked at.
- * Returns a descriptor whose last copy holds the locks; or RC_BUSY, and e says who has which disk; or RC_IO.
+ * Takes the locks on `stamp`, this node's stamp file on one volume. off is a space-separated list of nodes
+ * known to be powered off; their locks are ignored, because a file server may keep them for a while. If
+ * off is NULL, other nodes are not checked.
+ *
+ * Returns a descriptor that holds the locks until its last duplicate is closed, RC_BUSY with the disk and
+ * its holder in e, or RC_IO.
  */
 int disk_locks_take(const struct disk_locks *l, const char *stamp, const char *off, struct err *e);
 

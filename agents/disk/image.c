@@ -12,8 +12,8 @@
 #include "common/rc.h"
 #include "base/program.h"
 
-#define HEADER_MAX     65536 /* QEMU's smallest cluster has 512 bytes, and the header fits into one */
-#define NAME_LEN_MAX   1023  /* of a backing file, by the format */
+#define HEADER_MAX     65536 /* the header fits in one cluster (512 bytes or more) */
+#define NAME_LEN_MAX   1023  /* qcow2's limit for a backing file name */
 #define EXT_FORMAT     0xe2792acau
 #define EXT_DATA_FILE  0x44415441u
 #define EXT_ENDS       0u
@@ -46,7 +46,7 @@ static uint64_t be(const uint8_t *p, unsigned bytes)
     return v;
 }
 
-/* The file's name in a "json:{…}" that QEMU was given, or "". */
+/* Extracts the absolute file name from a QEMU "json:{…}" specification, or "". */
 static void from_json(const char *text, char *out, size_t size)
 {
     const char *at = strstr(text, "\"filename\"");
@@ -58,7 +58,7 @@ static void from_json(const char *text, char *out, size_t size)
     }
 }
 
-/* Makes an image's word for another one a path: "" when it is no file of a host. */
+/* Converts a file name from an image's header to a path, or to "" if the name is not a local file. */
 static void resolve(const char *image, const char *name, char out[PATH_MAX])
 {
     const char *colon = strchr(name, ':'), *slash = strchr(name, '/');
@@ -120,10 +120,10 @@ static void read_header(const char *path, const uint8_t *h, size_t len, struct i
     }
 }
 
-/* ---- another image below ---- */
+/* ---- changing the backing file ---- */
 
-/* The header's word for what lies below, with `below` in the place of `was`: inside a "json:{…}", or whole.
- */
+/* Builds the header's new backing file name: `below` replaces `was` inside a "json:{…}" name, or else the
+ * whole name. Returns its length. */
 static int new_word(const char *word, const char *was, const char *below, char out[NAME_LEN_MAX + 1])
 {
     const char *at = strncmp(word, "json:", 5) == 0 ? strstr(word, was) : NULL;
@@ -133,7 +133,8 @@ static int new_word(const char *word, const char *was, const char *below, char o
                     at != NULL ? at + strlen(was) : "");
 }
 
-/* By the format nothing but that word lies between the header's extensions and the first cluster's end. */
+/* Overwrites the backing file name in place. The qcow2 format stores nothing else between the header
+ * extensions and the end of the first cluster. */
 static int write_word(int fd, const char *path, const uint8_t *h, const char *was, const char *below,
                       struct err *e)
 {

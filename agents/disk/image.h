@@ -1,6 +1,6 @@
 /*
- * image.h - the header of a disk image: the backing and data files that it names, which QEMU also opens, and
- * its qcow2 options.
+ * image.h - reads and edits disk image headers: the backing file, the external data file and the qcow2
+ * options.
  */
 #ifndef CLUSTERD_AGENTS_IMAGE_H
 #define CLUSTERD_AGENTS_IMAGE_H
@@ -12,23 +12,23 @@
 #include "common/err.h"
 
 struct image_below {
-    char backing[PATH_MAX]; /* absolute; "": none, or one that is no file */
-    char format[32];        /* the backing image's; "": not said */
-    char data[PATH_MAX];    /* the file that has the image's data; "": itself */
-    bool whole;             /* it is a qcow2 image with nothing below it */
-    bool by_path;           /* … or with another one, of which it says no more than its path and format */
+    char backing[PATH_MAX]; /* absolute path; "" if none, or not a file */
+    char format[32];        /* of the backing file; "" if not specified */
+    char data[PATH_MAX];    /* external data file; "" if none */
+    bool whole;             /* a qcow2 image without a backing file */
+    bool by_path;           /* the backing file is not given as "json:{…}" */
 };
 
 /*
- * Reads the header of the image at path, which may be a symbolic link: a relative name counts from the folder
- * that path names, as for QEMU. format: as the definition says it; only a qcow2 image leads on, and of a raw
- * one the content is the guest's and not looked at. 0, or RC_IO.
+ * Reads the header of the image at path. As in QEMU, a relative name in the header is resolved against
+ * path's directory, even if path is a symbolic link. format comes from the definition. Only qcow2 headers
+ * are read, because the guest controls the contents of a raw image. Returns RC_OK or RC_IO.
  */
 int image_read(const char *path, const char *format, struct image_below *out);
 /*
- * The qcow2 image at path, which nobody uses, gets another name for what lies below it: an absolute path.
- * Where it has nothing below, or that name already, nothing changes. RC_OK, RC_REFUSED (its header has no
- * room), or RC_IO.
+ * Sets the backing file of a qcow2 image, which must not be in use, to the absolute path `below`. Does
+ * nothing if the image has no backing file or already has this one. Returns RC_OK, RC_REFUSED if the name
+ * does not fit in the header, or RC_IO.
  */
 int image_put_below(const char *path, const char *below, struct err *e);
 
@@ -38,22 +38,22 @@ int image_put_below(const char *path, const char *below, struct err *e);
  */
 int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *known, struct err *e);
 
-/* ---- the options of a qcow2 image, which a copy of it keeps ---- */
+/* ---- qcow2 options, which a copy of the image preserves ---- */
 
 struct qcow2 {
-    uint64_t size;    /* of the disk that the guest sees, in bytes */
+    uint64_t size;    /* virtual size in bytes */
     unsigned version; /* 2: "compat 0.10"; 3: "compat 1.1" */
     unsigned cluster_bits, refcount_bits;
-    unsigned snapshots; /* internal ones */
+    unsigned snapshots; /* number of internal snapshots */
     bool lazy_refcounts, extended_l2, zstd;
     bool encrypted, data_file;
 };
 
-/* Reads the header of an image, which may be in use. RC_OK, RC_BAD_INPUT (it is no qcow2) or RC_IO. */
+/* Reads the header of an image, which may be in use. Returns RC_OK, RC_BAD_INPUT (not qcow2) or RC_IO. */
 int qcow2_read(const char *path, struct qcow2 *out, struct err *e);
 /*
- * Makes a new, empty image with these options over the file at path, which must exist. backing: the image
- * below it, with its format, or NULL. RC_OK, or what program_run() says.
+ * Overwrites the existing file at path with an empty image that has the options in `like`. backing is the
+ * backing file or NULL, and format is the backing file's format. Returns like program_run().
  */
 int qcow2_make(const char *path, const struct qcow2 *like, const char *backing, const char *format,
                struct err *e);

@@ -19,7 +19,7 @@
 #include "volume/mounts.h"
 #include "volume/volume.h"
 
-#define NEIGHBOURS_MAX 20000 /* entries of one directory */
+#define NEIGHBOURS_MAX 20000 /* maximum entries searched per directory */
 
 const char *image_format(const struct domain_disk *disk)
 {
@@ -97,8 +97,8 @@ struct walk {
     struct err *e;
 };
 
-/* A disk keeps the name that the definition has. A backing file gets its path on the volume, so that the core
- * can compare it with the disks of other VMs. */
+/* Adds the file if it is on a volume. A disk keeps the path from the definition. A backing file gets its
+ * path on the volume, so that the core can compare it with the disks of other VMs. */
 static int add_file(struct walk *w, const char *path, enum image_kind kind)
 {
     struct image_file file = {.entry.kind = kind};
@@ -118,7 +118,8 @@ static int add_file(struct walk *w, const char *path, enum image_kind kind)
     return add(w->out, &file, w->e);
 }
 
-/* in_xml: the definition names the backing file itself, and QEMU ignores the one in the header. */
+/* Adds a disk and its backing chain. If in_xml is true, the definition names the backing file and QEMU
+ * ignores the one in the header. */
 static int add_chain(struct walk *w, const struct domain_disk *disk, bool in_xml)
 {
     int rc = add_file(w, disk->source, disk->below == 0 ? IMAGE_DISK : IMAGE_BACKING);
@@ -229,7 +230,7 @@ static int by_path(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* The paths of some kinds of entry, sorted: a directory may hold the disks of thousands of VMs. */
+/* The paths of selected entries, sorted for binary search because a directory may hold thousands of disks. */
 struct sorted_paths {
     const char **v; /* owned; NULL: out of memory */
     size_t n;
@@ -274,7 +275,8 @@ static int consider_neighbours(const struct image_set *files, const char *disk,
     return rc;
 }
 
-/* False: the chain could not be read to its end. */
+/* Computes the Bloom filter of the image's backing files. Returns false if the chain cannot be read
+ * completely. */
 static bool summarize_chain(const char *image, uint64_t *chain)
 {
     struct image_below below = {.format = "qcow2"};
@@ -343,7 +345,7 @@ int image_set_overlays(const struct image_set *files, const struct image_set *gi
     return rc;
 }
 
-/* ---- the backing files near many disks ---- */
+/* ---- finding backing files for many disks in one pass ---- */
 
 static int add_bases(const char *image, struct image_set *out, struct err *e)
 {
@@ -363,7 +365,8 @@ static int add_bases(const char *image, struct image_set *out, struct err *e)
     return rc;
 }
 
-/* length: of the directory's path at the beginning of disk, with its last slash. */
+/* Adds the backing files of all images in the disk's directory. length is the length of the directory part
+ * of `disk`, including the last slash. */
 static int add_bases_in(const char *disk, int length, struct image_set *out, struct err *e)
 {
     AUTO_CLOSEDIR DIR *dir = NULL;
@@ -415,7 +418,7 @@ bool image_set_has(const struct image_set *set, const char *path)
 
 #define FDS 16
 
-/* nftw() has no argument for its function. */
+/* Global state of the scan, because nftw() passes no context to its callback. */
 static struct {
     struct base_image *v;
     size_t n;
@@ -493,8 +496,8 @@ int image_scan_volumes(struct base_image *v, size_t n, const char *volume_dir, s
 
 #define X(text) ((const xmlChar *)(text))
 
-/* <backingStore type='file'><format type='qcow2'/><source file='…'/></backingStore>; NULL: it is no such
- * file, or there is no memory. */
+/* Adds <backingStore type='file'><format type='qcow2'/><source file='…'/></backingStore> to `above`, and
+ * returns the new element. Returns NULL if path is not a file or block device, or if out of memory. */
 static xmlNode *name_image(xmlNode *above, const char *path, const char *format)
 {
     bool device, file;
@@ -515,8 +518,8 @@ static xmlNode *name_image(xmlNode *above, const char *path, const char *format)
     return n;
 }
 
-/* Follows the images down from this one, each named inside the one above it, to the empty <backingStore/>
- * that says that nothing lies below. False: not all of them are known, and what has been added is to go. */
+/* Adds the image's backing chain as nested <backingStore> elements, ending with an empty one. Returns
+ * false if part of the chain is unknown; the caller must then remove the added elements. */
 static bool name_all(xmlNode *disk, const char *path, const char *format)
 {
     struct image_below b;

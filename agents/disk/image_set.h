@@ -1,9 +1,9 @@
 /*
- * image_set.h - backing chains: the image files that a VM's definition leads to on this host, and their
+ * image_set.h - backing chains: the image files that a VM's definition refers to on this host, and their
  * overlays.
  *
- * Only files on volumes are in a set. Files of a single host, block devices and network disks are identified
- * by places.h.
+ * A set holds only files on volumes. host_dependencies.h handles host-local files, block devices and
+ * network disks.
  */
 #ifndef CLUSTERD_AGENTS_IMAGE_SET_H
 #define CLUSTERD_AGENTS_IMAGE_SET_H
@@ -17,7 +17,7 @@
 #include "disk/backing_cache.h"
 #include "domain/domain.h"
 
-#define IMAGE_CHAIN_MAX 64 /* a longer backing chain is taken for a loop */
+#define IMAGE_CHAIN_MAX 64 /* a longer backing chain is treated as a loop */
 
 /* The format of the disk's image; libvirt's default is raw. */
 const char *image_format(const struct domain_disk *disk);
@@ -27,8 +27,8 @@ bool image_is_medium(const struct domain_disk *disk);
 struct image_file {
     struct image_entry entry; /* its inode is 0 if the file is missing */
     dev_t dev;                /* on this host */
-    size_t base;              /* of an overlay: the index of its backing file among the VM's files */
-    bool foreign;             /* of an overlay: it is a disk of another VM */
+    size_t base;              /* overlays only: index of its base disk among the VM's files */
+    bool foreign;             /* overlays only: the file is a disk of another VM */
 };
 
 struct image_set {
@@ -37,25 +37,26 @@ struct image_set {
 };
 
 void image_set_fini(struct image_set *set);
-/* The entries of a list. RC_OK, RC_BAD_INPUT or RC_NO_MEMORY. */
+/* Parses an image list into out. Returns RC_OK, RC_BAD_INPUT or RC_NO_MEMORY. */
 int image_set_parse(const char *text, struct image_set *out, struct err *e);
-/* The entry with this path whose kind is between first and last; NULL: there is none. */
+/* Returns the entry with this path whose kind is between first and last, or NULL. */
 const struct image_entry *image_set_find(const struct image_set *set, const char *path, enum image_kind first,
                                          enum image_kind last);
-/* Fills inode, time and device from the file at its path, bypassing NFS's attribute cache. 0, or an errno. */
+/* Fills in the file's inode, mtime and device, bypassing NFS's attribute cache. Returns 0 or an errno
+ * value. */
 int image_probe(struct image_file *file);
 
-/* The writable disks of the domain, each followed by its backing files. RC_OK, or e says why not. */
+/* Lists the domain's writable disks, each followed by its backing files. Returns RC_OK, or sets e. */
 int image_set_of(const struct domain *d, const char *volume_dir, struct image_set *out, struct err *e);
 /*
- * The images that have one of the writable disks in their backing chain: among the files that `given` names,
- * and with `neighbours` also in the directories of the disks. RC_OK or RC_NO_MEMORY.
+ * Finds the images that have one of the writable disks in `files` in their backing chain. Searches the
+ * files in `given` and, if `neighbours` is true, the disks' directories. Returns RC_OK or RC_NO_MEMORY.
  */
 int image_set_overlays(const struct image_set *files, const struct image_set *given, bool neighbours,
                        struct backing_cache *cache, struct image_set *out, struct err *e);
 /*
- * Every backing file of the images among which image_set_overlays() would search for the IMAGE_DISK entries
- * of `given`. A disk that is not one of these has no overlay. The entries have no paths. RC_OK or
+ * Lists the backing files of all images that image_set_overlays() would search for the IMAGE_DISK entries
+ * of `given`. A disk that is not in the result has no overlay. The entries have no paths. Returns RC_OK or
  * RC_NO_MEMORY.
  */
 int image_set_bases(const struct image_set *given, struct image_set *out, struct err *e);
@@ -66,19 +67,21 @@ bool image_set_has(const struct image_set *set, const char *path);
 struct base_image {
     dev_t dev;
     ino_t ino;
-    char above[512]; /* the first found that lies on it, and is none of the n; "": there is none */
-    size_t on;       /* … that is one of them, by its place from 1 on; 0: there is none */
+    char above[512]; /* an overlay outside the array; "" if none */
+    size_t on;       /* 1-based index of an overlay in the array; 0 if none */
 };
 
-/* Looks through all volumes that are mounted below volume_dir. RC_OK, or RC_IO: not all could be read. */
+/* Searches all volumes mounted under volume_dir for overlays of the n files in v, and fills in `above` and
+ * `on`. Returns RC_OK, or RC_IO if a file could not be read. */
 int image_scan_volumes(struct base_image *v, size_t n, const char *volume_dir, struct err *e);
 
 /*
- * Adds a <backingStore> to each qcow2 disk that has none and lies on other images, if all of them are files
- * or devices of this host whose formats are known; any other disk stays as it is. RC_OK, or RC_NO_MEMORY.
+ * Adds the backing chain as <backingStore> elements to each qcow2 disk that has none. A disk is left
+ * unchanged unless all its backing files are local files or devices with known formats. Returns RC_OK or
+ * RC_NO_MEMORY.
  *
- * libvirt would find them in the images itself. But what confines QEMU (AppArmor) gets its rules before that,
- * from a helper that may not read every image; it takes what the domain names.
+ * libvirt would find the chain in the image headers. But QEMU's AppArmor rules are generated earlier, by a
+ * helper that is not allowed to read every image and so relies on the domain XML.
  */
 int chain_name(struct domain *d);
 

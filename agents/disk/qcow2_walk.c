@@ -11,22 +11,22 @@
 #define HEADER_SIZE   104
 #define TABLE_MAX     (64u << 20) /* QEMU's limit for its largest table */
 #define SNAPSHOTS_MAX 65536
-#define SNAPSHOT_SIZE 40 /* the fixed part of an entry */
-#define BITMAP_SIZE   24 /* likewise */
+#define SNAPSHOT_SIZE 40 /* fixed part of a snapshot table entry */
+#define BITMAP_SIZE   24 /* fixed part of a bitmap directory entry */
 #define EXT_BITMAPS   0x23852875u
 #define OFFSET_MASK   UINT64_C(0x00fffffffffffe00)
 #define COMPRESSED    (UINT64_C(1) << 62)
 #define EXTENDED_L2   (UINT64_C(1) << 4)
 #define KNOWN_INCOMPATIBLE                                                                                   \
-    (UINT64_C(1) | UINT64_C(1) << 3 | EXTENDED_L2) /* with dirty and compression type */
+    (UINT64_C(1) | UINT64_C(1) << 3 | EXTENDED_L2) /* bit 0: dirty; bit 3: compression type */
 #define KNOWN_AUTOCLEAR UINT64_C(1)                /* bitmaps */
 
 struct pass {
     struct qcow2_walk *w;
-    const struct range *written; /* the ranges that the walk has not passed yet */
+    const struct range *written; /* the written ranges that the walk has yet to reach */
     size_t left;
     uint64_t cluster;
-    unsigned entry_size;  /* in an L2 table */
+    unsigned entry_size;  /* bytes per L2 table entry */
     struct range pending; /* adjacent parts are visited together */
     struct err *e;
 };
@@ -51,7 +51,7 @@ static int damaged(const struct pass *p)
     return err_set(p->e, RC_CORRUPT, "the qcow2 metadata of '%s' is invalid", p->w->path);
 }
 
-/* *out is owned by the caller, also after a failure. */
+/* Reads len bytes of the file at offset `at`. The caller must free *out, even after a failure. */
 static int load(const struct pass *p, uint64_t at, uint64_t len, uint8_t **out)
 {
     uint64_t skip = at % COPY_ALIGN, size = (skip + len) / COPY_ALIGN * COPY_ALIGN + COPY_ALIGN;
@@ -94,7 +94,7 @@ static int add(struct pass *p, uint64_t at, uint64_t len)
     return rc;
 }
 
-/* A table of n cluster offsets, and those clusters. */
+/* Adds a table of n cluster offsets, and the clusters that it points to. */
 static int add_table(struct pass *p, uint64_t at, uint64_t n)
 {
     AUTO_FREE uint8_t *table = NULL;
@@ -109,7 +109,7 @@ static int add_table(struct pass *p, uint64_t at, uint64_t n)
     return rc;
 }
 
-/* ---- the guest's data ---- */
+/* ---- guest data ---- */
 
 static bool is_written(struct pass *p, uint64_t guest_at)
 {
@@ -122,7 +122,7 @@ static bool is_written(struct pass *p, uint64_t guest_at)
 
 static int add_data(struct pass *p, uint64_t entry)
 {
-    if ((entry & COMPRESSED) != 0) { /* its size field allows up to two clusters */
+    if ((entry & COMPRESSED) != 0) { /* compressed data may span two clusters */
         return add(p, entry & ((UINT64_C(1) << (70 - p->w->cluster_bits)) - 1), 2 * p->cluster);
     }
     return (entry & OFFSET_MASK) != 0 ? add(p, entry & OFFSET_MASK, p->cluster) : RC_OK;
@@ -188,7 +188,8 @@ static int walk_l1(struct pass *p, uint64_t at, size_t n)
 
 /* ---- snapshots and bitmaps ---- */
 
-/* A new snapshot may own clusters that no walk has seen. */
+/* Adds the snapshot table. Fails if the table has changed, because a new snapshot may own clusters that no
+ * walk has seen. */
 static int check_snapshots(struct pass *p, uint64_t at, uint64_t n)
 {
     struct hash all = {0, 0};
@@ -201,7 +202,7 @@ static int check_snapshots(struct pass *p, uint64_t at, uint64_t n)
         if (rc == RC_OK) {
             uint64_t size = padded(SNAPSHOT_SIZE + be(entry + 12, 2) + be(entry + 14, 2) + be(entry + 36, 4));
 
-            all = hash_bytes(all, entry, SNAPSHOT_SIZE - 4); /* with its L1 table's offset and its time */
+            all = hash_bytes(all, entry, SNAPSHOT_SIZE - 4); /* includes the L1 offset and timestamp */
             rc = add(p, at, size);
             at += size;
         }
@@ -273,8 +274,7 @@ int qcow2_walk(struct qcow2_walk *w, const struct range *written, size_t n, stru
     rc = rc == RC_OK ? add(&p, 0, p.cluster) : rc;
     rc = rc == RC_OK ? check_snapshots(&p, be(h + 64, 8), be(h + 60, 4)) : rc;
     rc = rc == RC_OK ? walk_l1(&p, be(h + 40, 8), be(h + 36, 4)) : rc;
-    rc =
-        rc == RC_OK ? add_table(&p, be(h + 48, 8), be(h + 56, 4) * p.cluster / 8) : rc; /* reference counts */
+    rc = rc == RC_OK ? add_table(&p, be(h + 48, 8), be(h + 56, 4) * p.cluster / 8) : rc; /* refcount table */
     rc = rc == RC_OK && be(h + 4, 4) == 3 ? walk_extensions(&p, be(h + 100, 4)) : rc;
     rc = rc == RC_OK ? flush(&p) : rc;
     w->begun = true;

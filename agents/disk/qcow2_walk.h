@@ -19,12 +19,12 @@
 #include "common/err.h"
 #include "common/hash.h"
 
-/* In bytes. */
+/* A range of bytes: [at, end). */
 struct range {
     uint64_t at, end;
 };
 
-/* Zero it, then set the first five members. */
+/* The state kept between walks. Zero the struct, then set its first five members. */
 struct qcow2_walk {
     int fd;
     const char *path;
