@@ -30,7 +30,7 @@ static void stop_at(const char *uri)
     }
 }
 
-/* The caller owns the domain; NULL: libvirt has refused it. */
+/* Starts the canary VM. The caller owns the returned domain. Returns NULL if libvirt refuses. */
 static virDomainPtr start(virConnectPtr conn)
 {
     AUTO_FREE char *capabilities = virConnectGetCapabilities(conn);
@@ -89,7 +89,7 @@ static int canary(struct action *a)
     c.channel = channel_from(ocf_get("migrate_transport"));
     rc = reach(c.channel, ocf_get("node_addresses"), uri, ocf_left_ms() / 3, &c.route, &there, &a->error);
     if (rc == RC_OK) {
-        if (there != VIRT_ABSENT) { /* an interrupted update has left it there */
+        if (there != VIRT_ABSENT) { /* left over from an interrupted update */
             stop_at(c.route.uri);
         }
         rc = send_away(a, &c, target);

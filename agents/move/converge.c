@@ -5,12 +5,11 @@
 
 #include "common/units.h"
 
-#define MIB 1048576.0
-#define GETS_ON                                                                                              \
-    70 /* percent of a pass: when the next one is no longer than that, the passes come to an end */
-#define SLOW_PASSES 3 /* QEMU slows a guest only after two passes that were too long */
+#define MIB         1048576.0
+#define GETS_ON     70 /* converging if a pass is below this percentage of the previous one */
+#define SLOW_PASSES 3  /* QEMU throttles only after two slow passes */
 
-static const uint32_t slower[] = {50, 80, 95, 99}; /* percent, one after the other */
+static const uint32_t slower[] = {50, 80, 95, 99}; /* throttling steps, in percent */
 #define SLOWEST 99
 
 static struct converge_next answer(enum converge_step step, uint32_t value, const char *fmt, ...)
@@ -27,28 +26,28 @@ static struct converge_next answer(enum converge_step step, uint32_t value, cons
     return next;
 }
 
-/* How long the guest would stand still if it was stopped for what is left now. */
+/* Estimates the downtime if the guest were paused now to copy the remaining memory. */
 static uint64_t need_ms(const struct converge_facts *f)
 {
     return f->left * 1000 / f->rate;
 }
 
-/* Each pass is shorter than the one before, or will be. */
+/* Returns true if each pass is, or is expected to be, clearly shorter than the previous one. */
 static bool gets_on(const struct converge_facts *f)
 {
     if (f->pass == 1 || (f->pass == 2 && f->dirty == 0)) {
-        return true; /* the second pass is shorter in any case, and says nothing yet */
+        return true; /* too early to judge: pass 2 is always shorter */
     }
     return f->left * 100 < f->was * GETS_ON && (f->pass > 2 || f->dirty * 100 < f->rate * GETS_ON);
 }
 
-/* What it was slowed by has to show its effect yet. */
+/* Returns true if the latest throttling step has not taken effect yet. */
 static bool is_slowing(const struct converge_facts *f)
 {
     return f->slow != 0 && f->pass < f->slow_since + (f->slowed ? 1 : SLOW_PASSES);
 }
 
-/* The next stop to allow: doubled until the rest fits. */
+/* Returns the next downtime to allow: doubled until the remaining memory fits, up to stop_max_ms. */
 static uint32_t next_stop(const struct converge_facts *f)
 {
     uint64_t stop = f->stop_ms;
@@ -59,7 +58,7 @@ static uint32_t next_stop(const struct converge_facts *f)
     return (uint32_t)stop;
 }
 
-/* So that half of the line is enough for what the guest still changes. */
+/* Returns the next throttling step, chosen to cut the dirty rate to half the transfer rate. */
 static uint32_t next_slow(const struct converge_facts *f)
 {
     uint64_t enough = f->dirty > f->rate ? 100 - 50 * f->rate / f->dirty : 0;
@@ -77,7 +76,7 @@ struct converge_next converge_decide(const struct converge_facts *f)
     uint64_t need = need_ms(f);
     char why[200];
 
-    if (need > f->time_ms) { /* for post-copy, too, which cannot be ended any more */
+    if (need > f->time_ms) { /* also rules out post-copy, which cannot be aborted */
         return answer(CONVERGE_GIVE_UP, 0,
                       "copying the remaining %s of memory would take %s at %.1f MiB/s, which exceeds the "
                       "migration's time limit",

@@ -1,10 +1,13 @@
 /*
- * converge.h - what to do about a live migration that does not come to its end by itself. Pure.
+ * converge.h - decides how to handle a live migration that does not converge. Does no I/O.
  *
- * QEMU stops the guest for the rest once that fits into the stop that is allowed. A guest that changes its
- * memory as fast as the line carries it never gets there. Then, in this order, each only where the one before
- * is not enough: a longer stop, up to a bound; the guest is slowed; post-copy, where its owner allows that;
- * and the migration is given up.
+ * QEMU pauses the guest once the remaining memory can be copied within the allowed downtime. That never
+ * happens if the guest dirties memory as fast as the network transfers it. These steps are then tried in
+ * order, each only if the previous one is not enough:
+ * - allow a longer downtime, up to a limit;
+ * - throttle the guest's vCPUs;
+ * - switch to post-copy, if the VM's settings allow it;
+ * - abort the migration.
  */
 #ifndef CLUSTERD_AGENTS_CONVERGE_H
 #define CLUSTERD_AGENTS_CONVERGE_H
@@ -13,25 +16,25 @@
 #include <stdint.h>
 
 enum converge_step {
-    CONVERGE_GOES_ON,   /* it ends by itself, or what was done has to show its effect yet */
-    CONVERGE_STOP,      /* allow a stop of `value` ms */
-    CONVERGE_SLOW,      /* keep the guest from running for `value` percent of its time */
-    CONVERGE_POST_COPY, /* go on at the target now, and fetch the rest from there (C5) */
-    CONVERGE_GIVE_UP    /* it cannot be done in this way */
+    CONVERGE_GOES_ON,   /* converging, or the last step has yet to take effect */
+    CONVERGE_STOP,      /* allow a downtime of `value` ms */
+    CONVERGE_SLOW,      /* throttle the vCPUs by `value` percent */
+    CONVERGE_POST_COPY, /* resume on the target, which fetches the rest (C5) */
+    CONVERGE_GIVE_UP    /* abort the migration */
 };
 
-/* Rates are bytes a second. */
+/* The state of a running migration. Rates are in bytes per second. */
 struct converge_facts {
-    unsigned pass;        /* that has begun, from 1: the first copies all */
-    uint64_t left, was;   /* bytes to copy in this pass, and in the one before */
-    uint64_t rate;        /* at which memory is copied, as measured */
-    uint64_t dirty;       /* what the guest changes while it runs freely; 0: not measured */
-    uint64_t time_ms;     /* until the migration's time is over */
-    uint32_t stop_ms;     /* the stop that is allowed … */
-    uint32_t stop_max_ms; /* … and may be */
-    uint32_t slow;        /* percent by which the guest is to be slowed; 0: it is not yet */
-    bool slowed;          /* QEMU has come to that, … */
-    unsigned slow_since;  /* … in this pass; else it was told so in this pass */
+    unsigned pass;        /* current pass, from 1; the first copies all memory */
+    uint64_t left, was;   /* bytes to copy in this pass; in the previous pass */
+    uint64_t rate;        /* measured transfer rate */
+    uint64_t dirty;       /* the guest's unthrottled dirty rate; 0: not measured */
+    uint64_t time_ms;     /* time left until the migration times out */
+    uint32_t stop_ms;     /* the downtime allowed now */
+    uint32_t stop_max_ms; /* the upper limit for stop_ms */
+    uint32_t slow;        /* requested throttling in percent; 0: none yet */
+    bool slowed;          /* QEMU has reached the requested throttling */
+    unsigned slow_since;  /* the pass in which it was reached, or else requested */
     bool may_slow, may_post_copy;
 };
 
@@ -41,7 +44,7 @@ struct converge_next {
     char why[200];
 };
 
-/* Asked when a pass begins and the rate is known, and again after each step. */
+/* Returns the next step. Call this when a pass begins and the rate is known, and again after each step. */
 struct converge_next converge_decide(const struct converge_facts *f);
 
 #endif

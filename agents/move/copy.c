@@ -1,4 +1,7 @@
-/* copy: the files of a VM that is off are copied to other volumes (D2), and its definition follows. */
+/*
+ * copy.c - the actions `copy` and `make_disks`. `copy` copies a stopped VM's files to other volumes and
+ * reports the updated definition (D2).
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -38,24 +41,23 @@
 /* ---- disks that are not files ---- */
 
 /*
- * A disk of a VM that is off, which is no file, or is to become none: a block device, a logical
- * volume, a server's disk. QEMU's own program copies it, and the copy is raw.
- *
- * Of a VM that is off no logical volume is active: those that are needed are, for as long as it takes.
+ * State for the progress callback of `qemu-img convert`. That program copies a disk if the source or
+ * target is a block device, logical volume or network disk. The copy is always raw. A stopped VM's logical
+ * volumes are inactive, so they are activated for the duration of the copy.
  */
 
 static struct {
     struct copy_pace *pace;
-    uint64_t bytes; /* of the one that is being copied */
+    uint64_t bytes; /* size of the disk being copied */
 } now;
 
-/* One of the two is no file of a volume. */
+/* Returns true if the source or the target is a block device or network disk. */
 static bool copy_disk_is_bare(const char *from, const char *to)
 {
     return disk_is_bare(from) || disk_is_bare(to);
 }
 
-/* What a raw copy has no place for. */
+/* Refuses a qcow2 image with internal snapshots or encryption, which a raw copy cannot hold. */
 static int check_image(const char *path, const char *format, struct err *e)
 {
     struct qcow2 q = {0};
@@ -72,7 +74,8 @@ static int check_image(const char *path, const char *format, struct err *e)
     return rc;
 }
 
-/* What its guest sees, in bytes. RC_REFUSED: a copy would lose something of it, such as its snapshots. */
+/* Gets the disk's virtual size in bytes. Returns RC_REFUSED if a raw copy would lose data, such as
+ * snapshots. */
 static int copy_disk_size(const struct domain_disk *k, uint64_t *bytes, struct err *e)
 {
     bool activated;
@@ -84,7 +87,7 @@ static int copy_disk_size(const struct domain_disk *k, uint64_t *bytes, struct e
     return rc;
 }
 
-/* "    (24.00/100%)" */
+/* Reports progress from a qemu-img line such as " (24.00/100%)". Returns false if the action is cancelled. */
 static bool heard(const char *said)
 {
     struct copy_pace *p = now.pace;
@@ -101,7 +104,7 @@ static bool heard(const char *said)
     return !bounded_cancelled();
 }
 
-/* All of it may be data, and a full volume pauses the VMs that write there. */
+/* Requires free space for the disk's full size, because a full volume pauses the VMs that write to it. */
 static int check_room(const char *to, uint64_t bytes, struct err *e)
 {
     unsigned long long room;
@@ -129,7 +132,7 @@ static int convert(const struct domain_disk *k, const char *to, struct err *e)
         return e->rc;
     }
     if (disk_is_bare(to)) {
-        args[n++] = "-n"; /* it is there, and what was in it before is written over */
+        args[n++] = "-n"; /* the target exists: overwrite its contents */
     }
     if (now.pace->limit > 0) {
         (void)snprintf(rate, sizeof rate, "%" PRIu64, now.pace->limit);
@@ -143,8 +146,9 @@ static int convert(const struct domain_disk *k, const char *to, struct err *e)
 }
 
 /*
- * Copies all of it. `to` is a prepared target, or a file that is new and empty. The program itself takes
- * QEMU's image locks. *described: the copy's <disk>, owned by the caller. RC_REFUSED: `to` is not suitable.
+ * Copies a whole disk with qemu-img, which takes QEMU's image locks itself. `to` is a prepared target or a
+ * new, empty file. *described gets the copy's <disk> element, which the caller owns. Returns RC_REFUSED if
+ * `to` is not suitable.
  */
 static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const char *to, xmlNode **described,
                      struct err *e)
@@ -160,7 +164,8 @@ static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const cha
         rc = disk_is_bare(to) ? target_open(to, now.bytes, &part, e) : check_room(to, now.bytes, e);
     }
     if (rc == RC_OK) {
-        /* A new logical volume is only rounded up. Without a slice, lvextend is enough to enlarge it. */
+        /* A new logical volume is larger than the disk only through rounding. It gets no slice, so that
+         * lvextend is enough to enlarge the disk. */
         *described = target_describe(to, disk_is_named_target(to) ? part : (struct slice){0, 0}, e);
         rc = *described != NULL ? convert(k, to, e) : e->rc;
     }
@@ -176,34 +181,35 @@ static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const cha
 /* ---- files ---- */
 
 /*
- * The files of a VM that is off, and their copies: opened and locked, copied, or taken back.
+ * One file of a stopped VM, and its copy.
  *
- * While they are copied the originals are locked as QEMU locks images, so that nobody starts the VM from them
- * unseen; what lies below an image may be in use by other VMs, which read it. So are the copies, so that
- * nobody deletes or opens half of one. The locks are a second wall (C7): the VM has no claim anywhere.
+ * During the copy, the original is locked like a QEMU image, so that no VM can start from it unnoticed.
+ * Other VMs may still read a backing file. The copy is locked too, so that nothing deletes or opens it
+ * while it is incomplete. These locks are only an extra safeguard (C7), because the VM has no claim on any
+ * node.
  */
 
 struct copy_file {
     const char *from, *to;          /* borrowed */
-    int in, out;                    /* open files; -1 */
+    int in, out;                    /* descriptors; -1 if not open */
     struct stat st;                 /* of the original */
-    bool folder;                    /* it is that of the VM's firmware */
-    bool image;                     /* it is a disk or a backing file */
-    bool below;                     /* it lies below an image: others may read it, too */
-    bool made;                      /* the copy is ours */
-    bool bare;                      /* it is no file, or becomes none: see copy_disk() */
-    const struct domain_disk *disk; /* … then its own; NULL: it lies below a disk, whose copy has it in it */
-    char leads_to[4096];            /* a qcow2 image's: what is to lie below the copy; "": nothing */
+    bool folder;                    /* the VM's firmware directory */
+    bool image;                     /* a disk image or backing file */
+    bool below;                     /* a backing file, which other VMs may read */
+    bool made;                      /* this process created the copy */
+    bool bare;                      /* the source or target is not a file: see copy_disk() */
+    const struct domain_disk *disk; /* if bare: its disk; NULL for a backing file, which gets merged */
+    char leads_to[4096];            /* qcow2: the copy's backing file; "" if none */
 };
 
 struct copy_files {
     struct copy_file *v; /* owned */
-    xmlNode **described; /* owned; for each file, as for rename_disks() */
+    xmlNode **described; /* owned; one per file, see rename_disks() */
     size_t n;
     struct copy_pace pace;
 };
 
-/* The file of that name, or the same one by another name. */
+/* Finds the entry for a source path, by name or else by inode. Returns NULL if there is none. */
 static struct copy_file *find(struct copy_files *c, const char *path)
 {
     struct stat st;
@@ -228,7 +234,7 @@ static int open_original(struct copy_file *f, struct err *e)
     }
     f->in = open(f->from, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (f->in < 0 && errno == ENOENT && firmware_folder_is(f->from)) {
-        f->folder = true; /* it has none, and needs none */
+        f->folder = true; /* the VM has no firmware files to copy */
         return RC_OK;
     }
     if (f->in < 0 || fstat(f->in, &f->st) < 0) {
@@ -244,8 +250,8 @@ static int open_original(struct copy_file *f, struct err *e)
                          f->from);
 }
 
-/* D3: the name was never used before; and below that of a volume that is not mounted is the host's own disk.
- */
+/* Checks the destination. A file name must be new (D3). The volume must be mounted, or the copy would go
+ * to the host's own disk. */
 static int check_place(const struct copy_file *f, struct err *e)
 {
     char volume[PATH_MAX];
@@ -279,7 +285,7 @@ static int refuse_data_file(const char *path, const char *data, struct err *e)
     return RC_REFUSED;
 }
 
-/* Follows a disk's images down, and notes what is to lie below each copy. */
+/* Walks a disk's backing chain, checks the formats, and records the backing file that each copy must get. */
 static int look_below(struct copy_files *c, const char *path, const char *format, struct err *e)
 {
     char image[PATH_MAX], kind[32];
@@ -352,8 +358,8 @@ static int fail_locked(const char *path, struct err *e)
     return RC_BUSY;
 }
 
-/* A disk of its own may be another VM's template: that one reads it. Where no locks can be asked for, the
- * claims stand alone. */
+/* Locks the original like a QEMU image. Fails if a disk is open elsewhere, even read-only, because it may
+ * be another VM's template. If the file system has no locks, the claims alone protect the file. */
 static int lock_original(const struct copy_file *f, struct err *e)
 {
     int got = f->below ? 0 : imagelock_take(f->in);
@@ -363,9 +369,11 @@ static int lock_original(const struct copy_file *f, struct err *e)
 }
 
 /*
- * names: FROM and TO in turns, n in all; d: the VM's definition, which says what kind of image each is. All
- * originals are there and locked, no copy is, and the volumes are mounted: RC_OK. Else RC_NOT_FOUND,
- * RC_REFUSED, RC_BUSY, RC_IO, RC_NO_MEMORY. copy_files_fini() in any case.
+ * Opens and locks the originals, and checks that the volumes are mounted and that no copy exists yet.
+ * names holds n paths in FROM, TO pairs. d is the VM's definition, which gives the image formats.
+ *
+ * Returns RC_OK, RC_NOT_FOUND, RC_REFUSED, RC_BUSY, RC_IO or RC_NO_MEMORY. Call copy_files_fini() in every
+ * case.
  */
 static int copy_files_open(struct copy_files *c, const char *const *names, size_t n, const struct domain *d,
                            struct err *e)
@@ -399,7 +407,7 @@ static int copy_files_open(struct copy_files *c, const char *const *names, size_
 
 /* ---- copying ---- */
 
-/* As the original: who may read it, and when it was written. */
+/* Gives the copy the original's owner, mode and timestamps, and syncs it. */
 static int take_after(const struct copy_file *f, struct err *e)
 {
     const struct timespec times[2] = {f->st.st_atim, f->st.st_mtim};
@@ -454,7 +462,7 @@ static int copy_image(struct copy_files *c, struct copy_file *f, struct err *e)
     return rc == RC_OK ? files_sync_folder(f->to, e) : rc;
 }
 
-/* Makes the copies, whole and synced. On error those that it has made are left to copy_files_drop(). */
+/* Creates and syncs all copies. After an error, the caller removes them with copy_files_drop(). */
 static int copy_files_run(struct copy_files *c, struct err *e)
 {
     int rc = RC_OK;
@@ -474,7 +482,7 @@ static int copy_files_run(struct copy_files *c, struct err *e)
     return rc;
 }
 
-/* Removes the copies that it has made, and the folders that it has made for them. */
+/* Removes the copies and directories that copy_files_run() created. */
 static void copy_files_drop(struct copy_files *c)
 {
     for (size_t i = 0; i < c->n; i++) {
@@ -493,7 +501,7 @@ static void copy_files_drop(struct copy_files *c)
     }
 }
 
-/* Closes all, which ends the locks. */
+/* Closes all files, which releases their locks, and frees c. */
 static void copy_files_fini(struct copy_files *c)
 {
     for (size_t i = 0; i < c->n; i++) {
@@ -513,20 +521,18 @@ static void copy_files_fini(struct copy_files *c)
 /* ---- the saved state ---- */
 
 /*
- * The saved state of a VM whose files are copied: it can still be restored, with the copies
- * (C6, S7).
+ * The saved state of the VM, which must remain restorable with the copied disks (C6, S7).
  *
- * The state itself is copied like a disk, byte for byte, so its checksum holds. What it belongs to stands in
- * the file beside it: that one is written anew, with the copies' fingerprints, and with the names that the
- * domain in the state has for them.
+ * The state file is copied byte for byte, so its checksum stays valid. Its .meta file is rewritten with
+ * the copies' fingerprints, and with the names under which the saved domain XML refers to them.
  */
 
 struct copy_state {
     struct state state;
-    char to[PATH_MAX]; /* the new file beside the state's copy; "": the VM has no saved state */
+    char to[PATH_MAX]; /* the copy's .meta file; "" if the VM has no saved state */
 };
 
-/* The file beside `path` says that it is a saved state of our VM. */
+/* Sets *is if `path` has a .meta file, which marks it as a saved state, and then reads that file. */
 static int read_beside(struct copy_state *s, const char *path, bool *is, struct err *e)
 {
     char beside[PATH_MAX];
@@ -535,8 +541,8 @@ static int read_beside(struct copy_state *s, const char *path, bool *is, struct 
     return *is ? state_read(beside, &s->state, e) : RC_OK;
 }
 
-/* names: FROM and TO in turns, n in all. Finds the saved state among them, and looks whether it still fits
- * the disks. RC_REFUSED: it does not. s starts as zeros. */
+/* Finds the saved state among the n paths in names (FROM, TO pairs). Returns RC_REFUSED if the state no
+ * longer matches the VM's disks. s must be zeroed. */
 static int copy_state_read(struct copy_state *s, const char *const *names, size_t n, struct err *e)
 {
     bool is = false;
@@ -560,7 +566,7 @@ static int copy_state_read(struct copy_state *s, const char *const *names, size_
     return rc;
 }
 
-/* After all is copied. */
+/* Writes the .meta file for the copied state. Call this after all files are copied. */
 static int copy_state_write(struct copy_state *s, const char *const *names, size_t n, struct err *e)
 {
     int rc;
@@ -572,7 +578,7 @@ static int copy_state_write(struct copy_state *s, const char *const *names, size
     return rc == RC_OK ? state_write(s->to, &s->state, e) : rc;
 }
 
-/* Takes back what copy_state_write() has written. */
+/* Removes the file that copy_state_write() wrote. */
 static void copy_state_drop(const struct copy_state *s)
 {
     if (s->to[0] != '\0') {
@@ -585,7 +591,7 @@ static void copy_state_fini(struct copy_state *s)
     state_fini(&s->state);
 }
 
-/* ---- the action copy ---- */
+/* ---- the action `copy` ---- */
 
 static int fail(const struct err *e)
 {
@@ -593,7 +599,7 @@ static int fail(const struct err *e)
                     e->msg, e->hint[0] ? "; " : "", e->hint);
 }
 
-/* C4: nothing writes them any more. */
+/* Checks that the VM has no QEMU process that could still write to the files (C4). */
 static int check_off(struct err *e)
 {
     int pid = qemu_find(vm.uuid);
@@ -604,8 +610,8 @@ static int check_off(struct err *e)
                : err_set(e, RC_BUSY, "the VM is running on this host (pid %d)", pid);
 }
 
-/* All that is the VM's names the copies, and nothing else does yet: so the old files count until the cluster
- * has committed the definition. */
+/* Copies the files and the saved state, and prints a definition that names the copies. The VM keeps using
+ * the old files until the cluster commits that definition. */
 static int copy_all(struct copy_files *c, const struct paths *names, struct err *e)
 {
     CLEANUP(copy_state_fini) struct copy_state saved = {.to = ""};
@@ -660,11 +666,12 @@ const struct action_row action_copy = {
     .run = copy,
 };
 
-/* ---- the action make_disks ---- */
+/* ---- the action `make_disks` ---- */
 
-/* make_disks: creates or checks the targets that are not files (D6, D12). Nothing is copied yet. */
+/* `make_disks` creates or checks the targets that are not files (D6, D12). It copies nothing. */
 
-/* Of a running VM QEMU knows it; its image may be another one than its definition says (D1). */
+/* Gets the disk's virtual size. For a running VM this asks libvirt, because QEMU's image may differ from
+ * the one in the definition (D1). */
 static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *bytes, struct err *e)
 {
     virDomainBlockInfo info;
@@ -680,7 +687,7 @@ static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *byte
     return RC_OK;
 }
 
-/* The block device or network disk that the image moves to; NULL: to none. */
+/* Returns the block device or network disk that the image moves to, or NULL if there is none. */
 static const char *new_place(const struct paths *names, const char *image)
 {
     for (size_t i = 0; i + 1 < names->n; i += 2) {
@@ -692,7 +699,7 @@ static const char *new_place(const struct paths *names, const char *image)
     return NULL;
 }
 
-/* An estimate of the data that the copy of a disk of that size writes. */
+/* Estimates how many bytes a copy of the disk writes. bytes is the disk's virtual size. */
 static uint64_t data_of(const struct domain_disk *k, uint64_t bytes)
 {
     struct image_below b;
@@ -704,7 +711,7 @@ static uint64_t data_of(const struct domain_disk *k, uint64_t bytes)
                : bytes;
 }
 
-/* D12: two names of the command may lead to one disk. */
+/* Refuses two target names that refer to the same disk (D12). */
 static int check_distinct(const struct paths *names, const char *to, struct err *e)
 {
     const struct target_driver *driver = target_driver(to);
@@ -718,7 +725,8 @@ static int check_distinct(const struct paths *names, const char *to, struct err 
     return RC_OK;
 }
 
-/* What lies below a disk's own image gets none: the copy has it in it. */
+/* Prepares a target for each disk that moves. Backing files get no target, because they are merged into
+ * the copy. */
 static int make_all(struct action *a, const struct domain *d)
 {
     int rc = RC_OK;

@@ -11,13 +11,13 @@
 #include "base/ocf.h"
 #include "vm/vm.h"
 
-#define STOP_MS      300   /* QEMU's own default */
-#define STALLED_MS   15000 /* without a byte; then another network is tried, if there is one */
-#define FIGURES_MS   500   /* for the last ones to come, once the VM has left */
+#define STOP_MS      300   /* QEMU's default downtime */
+#define STALLED_MS   15000 /* after this long without data, try another network */
+#define FIGURES_MS   500   /* wait for the final statistics */
 #define BUSY_PERCENT 40
 
-/* QEMU has to know from the beginning that it may slow the guest. So it begins with one percent, until
- * steer.h wants more. */
+/* Enables auto-converge, which QEMU accepts only at the start of a migration. Throttling starts at one
+ * percent, until steer.c raises it. */
 static int add_slow(virTypedParameterPtr *params, int *n, int *max)
 {
     int rc = virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_AUTO_CONVERGE_INITIAL, 1);
@@ -40,10 +40,9 @@ static unsigned flags_of(const struct copying *c)
     unsigned flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER;
 
     flags |= c->stands_still ? 0 : VIR_MIGRATE_ABORT_ON_ERROR;
-    flags |= ocf_bool("migrate_paused") ? VIR_MIGRATE_PAUSED
-                                        : 0; /* C5: it resumes after "source ended" is committed */
-    flags |=
-        ocf_bool("migrate_unsafe") ? VIR_MIGRATE_UNSAFE : 0; /* only where the cluster itself knows: shared */
+    flags |= ocf_bool("migrate_paused") ? VIR_MIGRATE_PAUSED : 0; /* resumed after the commit (C5) */
+    flags |= ocf_bool("migrate_unsafe") ? VIR_MIGRATE_UNSAFE
+                                        : 0; /* the cluster knows that the storage is shared */
     flags |= c->steer.may_slow ? VIR_MIGRATE_AUTO_CONVERGE : 0;
     flags |= c->steer.may_post_copy ? VIR_MIGRATE_POSTCOPY : 0;
     flags |= c->resumes ? post_copy_resume_flag() : 0;
@@ -52,7 +51,7 @@ static unsigned flags_of(const struct copying *c)
     return flags;
 }
 
-/* Where the memory is sent; "": libvirt decides. */
+/* Gets the URI that the memory is sent to, or "" to let libvirt choose. */
 static void find_data_uri(const struct copying *c, char out[600])
 {
     char lane[80];
@@ -69,7 +68,8 @@ static void find_data_uri(const struct copying *c, char out[600])
     }
 }
 
-/* If the target's hook has refused the VM, libvirt puts the hook's whole command line before its reason. */
+/* Saves libvirt's error in c->why. If the target's hook refused the VM, keeps only the hook's reason,
+ * without the command line that libvirt puts before it. */
 static void keep_reason(struct copying *c)
 {
     static const char mark[] = "ocf-exit-reason:";
@@ -108,7 +108,7 @@ static int perform(void *arg)
     if (rc == 0) {
         rc = method_add(c->method, &flags, &params, &n, &max);
     }
-    if (rc == 0 && !c->resumes) { /* else it is what the last migration has left */
+    if (rc == 0 && !c->resumes) { /* reset the previous migration's value */
         rc = virDomainMigrateSetMaxDowntime(c->dom, c->steer.stop_ms, 0);
     }
     if (rc == 0) {
@@ -122,15 +122,16 @@ static int perform(void *arg)
     return rc;
 }
 
-/* C5: what arrives paused cannot go on there before all of its memory has come. Nor does libvirt do post-copy
- * through a tunnel. */
+/* Post-copy is ruled out if the VM must arrive paused, because it may not run on the target before all its
+ * memory is there (C5). libvirt also does not support post-copy through a tunnel. */
 static bool wants_post_copy(const struct copying *c)
 {
     return ocf_bool("migrate_post_copy") && !c->no_post_copy && !ocf_bool("migrate_paused") &&
            !c->route.tunnelled;
 }
 
-/* G1: a member of a guest cluster must not miss a heartbeat, so it is not throttled either. */
+/* Limits the downtime and disables throttling, because a member of a guest cluster must not miss a
+ * heartbeat (G1). */
 static void keep_heartbeat(struct steer *s, uint32_t heartbeat_ms)
 {
     s->stop_max_ms = s->stop_max_ms < heartbeat_ms / 3 ? s->stop_max_ms : heartbeat_ms / 3;
@@ -143,7 +144,8 @@ static bool uses_networks(const struct copying *c)
     return c->data_uri[0] == '\0' && !c->route.tunnelled;
 }
 
-/* QEMU does not survive post-copy with several streams. */
+/* Initialises c->steer for a new attempt. Post-copy is disabled with parallel streams, because QEMU
+ * crashes on that combination. */
 static void steer_begin(struct copying *c, virDomainPtr dom, long until)
 {
     c->steer = (struct steer){.dom = dom, .until = until};
@@ -176,8 +178,8 @@ int copying_check(struct copying *c, virDomainPtr dom, struct err *e)
     return c->transport == TRANSPORT_RDMA ? transport_check_rdma(dom, c->route.uri, e) : RC_OK;
 }
 
-/* Memory that is packed waits for them, with its guest: the last stop would be many times as long. Linux says
- * for how much of the last ten seconds something had to wait for a CPU. */
+/* Returns true if the host's CPUs are too busy for compression, which would multiply the downtime. Linux
+ * reports the share of the last ten seconds in which tasks waited for a CPU. */
 static bool cpus_are_busy(void)
 {
     AUTO_FCLOSE FILE *f = fopen("/proc/pressure/cpu", "re");
@@ -193,7 +195,8 @@ static bool cpus_are_busy(void)
     return percent > BUSY_PERCENT;
 }
 
-/* The target's QEMU does not run yet, so only its refusal tells what it lacks. */
+/* Lists what the source supports. The target's QEMU is not running yet, so only a failed attempt reveals
+ * what it lacks. */
 static struct method_facts method_facts(const struct copying *c)
 {
     return (struct method_facts){.mt = steer_qemu_offers(c->dom, "compress"),
@@ -208,7 +211,8 @@ static void use_slow_link_method(struct copying *c)
     c->may_pack = false;
 }
 
-/* Earlier migrations have shown that the line is slow; else steer.h sees it when something has crossed it. */
+/* Compresses from the start if earlier migrations showed that the network link is slow. Otherwise steer.c
+ * detects a slow link after some data has been sent. */
 static void pack_from_the_beginning(struct copying *c, virDomainPtr dom)
 {
     unsigned long long kib_s = (unsigned long long)ocf_int("migrate_line_kib_s");
@@ -227,7 +231,7 @@ static void choose_method(struct copying *c, virDomainPtr dom)
                                     .tls = c->route.tls,
                                     .post_copy = ocf_bool("migrate_post_copy")};
 
-    /* G1: compressing all memory adds up to a second of downtime. */
+    /* Compressing all memory adds up to a second of downtime, too much for a guest cluster (G1). */
     c->may_pack = ocf_int("heartbeat_ms") == 0 && (c->transport == TRANSPORT_COMPRESSED ||
                                                    (c->transport == TRANSPORT_AUTO && !cpus_are_busy()));
     c->method = method_of(c->transport == TRANSPORT_AUTO ? transport_choose(&facts) : c->transport);
@@ -251,7 +255,8 @@ static bool goes_by_next_method(struct copying *c)
     return true;
 }
 
-/* Linux lets only root wait for memory that is still to come, unless it is told otherwise. */
+/* Disables post-copy and returns true if the target refused it. By default, Linux lets only root use
+ * userfaultfd. */
 static bool goes_without_post_copy(struct copying *c)
 {
     if (!c->steer.may_post_copy || strstr(c->why, "Postcopy is not supported") == NULL) {
@@ -275,13 +280,14 @@ static bool changes_network(struct copying *c)
     return c->steer.changes_network;
 }
 
-/* Before anything has switched another try may do: without post-copy, by another method, or by another
- * network. C5: the VM runs here, and is certainly not there. */
+/* Returns true if another attempt should follow: without post-copy, with another method, or on another
+ * network. After a failure, the VM must not have switched over, must run here, and must be absent on the
+ * target (C5). */
 static bool tries_again(struct copying *c, enum job_end end, long until)
 {
     bool stalled = end == JOB_TIMED_OUT && c->steer.why[0] == '\0' && !c->steer.slow_line;
 
-    if (end == JOB_TIMED_OUT && c->steer.slow_line) { /* QEMU cannot change its method during a migration */
+    if (end == JOB_TIMED_OUT && c->steer.slow_line) { /* a new method needs a new migration */
         use_slow_link_method(c);
         return true;
     }
@@ -291,7 +297,8 @@ static bool tries_again(struct copying *c, enum job_end end, long until)
             lanes_next(&c->lanes, stalled ? "stopped transferring data" : c->why));
 }
 
-/* C5: the link has failed after the switch to post-copy. Each failed attempt moves on to the next network. */
+/* Resumes a post-copy migration after a network failure (C5). Each failed attempt moves on to the next
+ * network. */
 static enum job_end resume(struct copying *c, const struct job_watch *watch, enum job_end end,
                            long long *remaining)
 {
@@ -363,9 +370,9 @@ static void end_half(virConnectPtr conn)
 }
 
 /*
- * C5: it has failed after the switch to post-copy, and could not be resumed. What is at either end lacks a
- * part of its memory, or is older than the disks: both are ended, so that the VM is restarted. The other one
- * only if its host answers; else its claim waits for the fence.
+ * After an unrecoverable post-copy failure, each side lacks part of the memory or has memory older than
+ * the disks. Both sides are destroyed, so that the VM is restarted (C5). If the target does not respond,
+ * its claim stays until it is fenced.
  */
 void copying_end_halves(struct copying *c)
 {

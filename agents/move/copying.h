@@ -15,32 +15,33 @@
 
 struct copying {
     enum channel channel;
-    struct route route; /* to the target's libvirt */
-    char data_uri[512]; /* the operator's, for the memory; "": the route's */
-    const char *xml;    /* what the target makes of it; NULL: the same */
-    bool stands_still;  /* an I/O error has paused it */
-    /* What has come of it. */
+    struct route route; /* the route to the target's libvirt */
+    char data_uri[512]; /* the operator's URI for the memory; "": use the route's */
+    const char *xml;    /* domain XML for the target; NULL: unchanged */
+    bool stands_still;  /* the VM is paused by an I/O error */
+    /* Results. */
     struct steer steer;
-    char why[512]; /* libvirt's reason, kept by the thread that got it, … */
-    int code;      /* … and its virErrorNumber */
-    /* Its own. */
+    char why[512]; /* libvirt's error, saved by the migration thread */
+    int code;      /* the virErrorNumber of that error */
+    /* Private to copying.c. */
     struct lanes lanes;
-    unsigned long limit_mib; /* a second, as it begins; 0: any */
+    unsigned long limit_mib; /* initial bandwidth limit in MiB/s; 0: none */
     virDomainPtr dom;
     const char *target;
-    enum transport transport; /* what the operator has chosen */
-    enum method method;       /* what is tried now */
-    bool may_pack;            /* it may switch to method_for_slow_link() */
-    bool resumes;             /* after a failure in post-copy */
-    bool no_post_copy;        /* the other host's kernel does not let QEMU */
-    unsigned long long line;  /* bytes a second that it carried of what was not; 0: not known */
+    enum transport transport; /* the operator's choice */
+    enum method method;       /* the method of the current attempt */
+    bool may_pack;            /* may switch to method_for_slow_link() */
+    bool resumes;             /* this attempt resumes an interrupted post-copy */
+    bool no_post_copy;        /* the target's kernel does not allow post-copy */
+    unsigned long long line;  /* peak uncompressed bytes per second; 0: unknown */
 };
 
-/* migrate.c: puts the node's name where the URI in that parameter has its %s. Returns an OCF code. */
+/* Expands the %s in the URI parameter `param` to the node's name. Returns an OCF code. Defined in
+ * migrate.c. */
 int migrate_fill_uri(const char *param, const char *node, char *out, size_t size);
 /* Checks that the parameter `migrate_method` can be used. Call it before copying_run(). */
 int copying_check(struct copying *c, virDomainPtr dom, struct err *e);
-/* Migrates the VM, at most until the given time. The results are those of job_run_watched(). */
+/* Migrates the VM, with the deadline `until`. Returns like job_run_watched(). */
 enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target, long until,
                          long long *remaining);
 /* Stops both copies of the VM after a failed post-copy migration (C5). */

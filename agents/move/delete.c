@@ -1,4 +1,4 @@
-/* delete: files that a VM has left behind go, if they are proven to be of no more use (D3). */
+/* delete.c - the action `delete`: removes a VM's old files, after checking that nothing uses them (D3). */
 #include <errno.h>
 #include <limits.h>
 #include <stdarg.h>
@@ -22,15 +22,15 @@
 #include "vm/firmware.h"
 #include "vm/vm.h"
 
-#define SILENT_MS 300000 /* a large file takes its time, and says nothing */
+#define SILENT_MS 300000 /* deleting a large file is slow and prints nothing */
 #define STATE_MS  1000
 
-/* What is to go. */
+/* A file, directory or disk to delete. */
 struct waste {
     const char *path;
     bool there;
     struct stat st;
-    struct err why; /* why it stays; rc RC_OK: it goes */
+    struct err why; /* the reason to keep it; deleted if why.rc is RC_OK */
 };
 
 static struct waste waste[PATHS_MAX];
@@ -39,7 +39,7 @@ static struct base_image bases[PATHS_MAX];
 
 static void keep(struct waste *w, int rc, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
-/* The first reason counts. */
+/* Marks the file as not to be deleted. Only the first reason is recorded. */
 static void keep(struct waste *w, int rc, const char *fmt, ...)
 {
     char why[PATH_MAX];
@@ -53,7 +53,7 @@ static void keep(struct waste *w, int rc, const char *fmt, ...)
     }
 }
 
-/* ---- what the VM has ---- */
+/* ---- files that the VM still uses ---- */
 
 static void keep_file(const char *path)
 {
@@ -90,7 +90,7 @@ static void keep_chain(const struct domain_disk *k)
     }
 }
 
-/* A folder of the VM's firmware stays as long as the definition names something in it. */
+/* Keeps a firmware directory if it contains `path`, a file that the definition names. */
 static void keep_folder(const char *path)
 {
     for (size_t i = 0; i < n_waste; i++) {
@@ -102,8 +102,8 @@ static void keep_folder(const char *path)
     }
 }
 
-/* H1: the VM lives on at another host for good, on a copy of this disk. Those that both hosts see are not to
- * go, and stay with all that they lie on. */
+/* Returns true if the VM has moved to an external host permanently and uses a copy of this disk there
+ * (H1). Disks that both hosts share are not listed for deletion, so they and their backing files are kept. */
 static bool is_left_behind(const struct domain_disk *k)
 {
     for (size_t i = 0; ocf_bool("gone") && i < n_waste; i++) {
@@ -128,7 +128,7 @@ static void keep_what_it_has(const struct domain *d)
     keep_folder(tpm != NULL ? tpm->source : "");
 }
 
-/* ---- each by itself ---- */
+/* ---- checks of single files ---- */
 
 static void check_file(struct waste *w)
 {
@@ -146,7 +146,7 @@ static void check(struct waste *w)
     char volume[PATH_MAX];
 
     if (disk_is_bare(w->path)) {
-        return; /* whose it is, and whether it is open, is looked at as it goes */
+        return; /* target_remove() checks its owner and users */
     }
     if (!volume_of(w->path, volume)) {
         keep(w, RC_REFUSED, "the file is not on a cluster volume");
@@ -168,7 +168,7 @@ static void check(struct waste *w)
     }
 }
 
-/* What lies on an image that stays needs it, and so on. */
+/* Keeps every file that is in the backing chain of an image that is not deleted. */
 static void keep_backing_files(void)
 {
     struct err e = ERR_INIT;
@@ -197,7 +197,7 @@ static void keep_backing_files(void)
     }
 }
 
-/* ---- the whole ---- */
+/* ---- the action ---- */
 
 static void drop(struct waste *w)
 {
@@ -215,7 +215,7 @@ static void drop(struct waste *w)
     }
     if (rc == RC_OK && !disk_is_bare(w->path) &&
         snprintf(beside, sizeof beside, "%s.meta", w->path) < (int)sizeof beside) {
-        (void)unlink(beside); /* of a saved state */
+        (void)unlink(beside); /* a saved state's .meta file */
         reuse_forget(w->path);
     }
     if (rc == RC_OK) {
@@ -237,7 +237,8 @@ static int check_running(void)
                : OCF_NOT_RUNNING;
 }
 
-/* Without a state, clusterd runs a second agent to find it, and the storage migration waits for that. */
+/* Prints the state of a running VM. Otherwise clusterd would run a second agent to get the state, which
+ * delays the storage migration. */
 static void say_running(void)
 {
     CLEANUP(buf_fini) struct buf ignored = BUF_INIT;
@@ -247,7 +248,8 @@ static void say_running(void)
     }
 }
 
-/* A host that crashed while it switched the VM to a copy leaves an overlay beside that copy. */
+/* Fills `waste` from paths. Also adds the overlay that is left beside a copy if the host crashed while
+ * switching the VM to that copy. */
 static void list_waste(const struct paths *paths)
 {
     static char *overlays[PATHS_MAX];
@@ -293,7 +295,7 @@ static int delete_files(struct action *a)
     }
     if (first == NULL || first->why.rc == RC_REFUSED) {
         say_running();
-        return OCF_SUCCESS; /* that will not change */
+        return OCF_SUCCESS; /* a retry would not change the result */
     }
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s': %zu old file%s could not be deleted: '%s': %s", vm.name, n,
                     n == 1 ? "" : "s", first->path, first->why.msg);

@@ -14,12 +14,12 @@
 #include "base/files.h"
 
 #define MAGIC "clusterd-growing 1"
-/* libvirt's, src/qemu/qemu_saveimage.h */
+/* The magic strings and header layout of a save file; see libvirt's src/qemu/qemu_saveimage.h. */
 #define HALF        "LibvirtQemudPart"
 #define WHOLE       "LibvirtQemudSave"
 #define HEADER_SIZE 92
 #define DATA_LEN_AT                                                                                          \
-    20 /* of a uint32_t in the host's byte order: the bytes between the header and QEMU's data */
+    20 /* offset of data_len (uint32_t, host byte order): the bytes between header and QEMU's data */
 #define DATA_LEN_MAX (64u << 20)
 
 static const char *const words[] = {"grows", "whole", "given-up"};
@@ -56,7 +56,7 @@ int growing_parse(const uint8_t block[GROWING_BLOCK], struct growing *g)
         }
         g->is++;
     }
-    growing_format(g, again); /* its own checksum is in there */
+    growing_format(g, again); /* recomputes the block's own checksum */
     return memcmp(again, block, GROWING_BLOCK) == 0 ? RC_OK : RC_CORRUPT;
 }
 

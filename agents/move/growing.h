@@ -1,10 +1,10 @@
 /*
- * growing.h - the memory of a VM that one host reads while another one still writes it.
+ * growing.h - lets one host read a VM's save file while another host is still writing it.
  *
- * Beside the file lies a block that says how far it is on the storage, and the checksum up to there. Nobody
- * reads further: NFS writes pages in any order, and a hole would be read as zeros. Both hosts go past their
- * page caches, where there may be older ones. A second block has the reader's reply, which affects only
- * speed.
+ * A separate progress file holds a block with the number of bytes that have reached the storage, and their
+ * checksum. The reader never reads further, because NFS writes pages in any order and a hole would read as
+ * zeros. Both hosts bypass their page caches, which may be stale. A second block holds the reader's reply,
+ * which affects only speed.
  */
 #ifndef CLUSTERD_AGENTS_GROWING_H
 #define CLUSTERD_AGENTS_GROWING_H
@@ -20,49 +20,53 @@
 #define GROWING_BLOCK 4096
 #define GROWING_CHUNK (1u << 20)
 /*
- * So much of its end is told only once all of it is good: what tells QEMU that this is all lies there, so it
- * cannot open the VM's disks before.
+ * The writer announces this many final bytes only after the whole save has succeeded. They contain QEMU's
+ * end-of-stream marker, so the reader's QEMU cannot open the VM's disks earlier.
  */
 #define GROWING_HELD (4u << 20)
 
 enum growing_is { GROWING_ON, GROWING_WHOLE, GROWING_GIVEN_UP };
 
 struct growing {
-    char tag[STATE_TAG_MAX]; /* of the save */
+    char tag[STATE_TAG_MAX]; /* identifies the save */
     enum growing_is is;
-    uint64_t beat;  /* changes as long as its writer lives */
-    uint64_t bytes; /* so many can be read; a multiple of the block's size unless it is whole */
+    uint64_t beat;  /* heartbeat: changes while the writer is alive */
+    uint64_t bytes; /* readable bytes; block-aligned until the file is complete */
     struct hash sum;
 };
 
-/* The block's bytes. RC_CORRUPT: it is none, or half of one. */
+/* Encode and decode a progress block. growing_parse() returns RC_CORRUPT for an invalid or partly written
+ * block. */
 void growing_format(const struct growing *g, uint8_t block[GROWING_BLOCK]);
 int growing_parse(const uint8_t block[GROWING_BLOCK], struct growing *g);
 
-/* Makes the file of such a block, anew; its descriptor, or RC_IO. */
+/* Creates the progress file, replacing any old one. Returns its descriptor, or RC_IO. */
 int growing_create(const char *path, struct err *e);
-/* Writes it there, past the page cache and to the storage. */
+/* Writes the progress block synchronously, bypassing the page cache. */
 int growing_tell(int fd, const struct growing *g, struct err *e);
-/* Reads it; RC_NOT_FOUND, RC_CORRUPT (for a moment, while it is written), RC_IO. */
+/* Reads the progress block. Returns RC_OK, RC_NOT_FOUND, RC_IO, or RC_CORRUPT, which may occur briefly
+ * during a write. */
 int growing_ask(const char *path, struct growing *g, struct err *e);
 /* The reader reports that its QEMU is loading the memory (GROWING_ON), or never will. Errors are ignored. */
 void growing_reply(const char *path, const char *tag, enum growing_is is);
-/* Reads the reply through the descriptor of growing_create(). False: there is none for this save yet. */
+/* Reads the reply through the descriptor from growing_create(). Returns false if this save has no reply
+ * yet. */
 bool growing_read_reply(int fd, const char *tag, enum growing_is *is);
 
-/* The file's checksum as far as it was added, as state_checksum() gives it for the whole one. */
+/* An incremental checksum. Over a whole file it equals the result of state_checksum(). */
 struct growing_sum;
-struct growing_sum *growing_sum_new(void); /* NULL: no memory */
+struct growing_sum *growing_sum_new(void); /* NULL if out of memory */
 void growing_sum_free(struct growing_sum *s);
 void growing_sum_add(struct growing_sum *s, const void *data, size_t len);
 struct hash growing_sum_now(const struct growing_sum *s);
 
-/* libvirt marks a file that is not whole yet. Gives its first bytes the mark that they will have: false, they
- * are none of libvirt's. */
+/* Replaces libvirt's magic string for an incomplete save file with the one for a complete file. Returns
+ * false if data starts with neither. */
 bool growing_finish_head(uint8_t *data, size_t len);
-/* Appends the head of a complete save file of a running VM. cpu: its <cpu> element, or "". */
+/* Appends the header of a complete save file of a running VM. cpu is the VM's <cpu> element, or "". */
 void growing_make_head(const char *xml, const char *cpu, struct buf *out);
-/* The size of libvirt's header and domain XML, which precede QEMU's data. 0: it is invalid. */
+/* Returns the size of libvirt's header and domain XML, which precede QEMU's data, or 0 if the header is
+ * invalid. */
 size_t growing_head_size(const uint8_t *data, size_t len);
 
 #endif

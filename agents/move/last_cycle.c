@@ -17,8 +17,8 @@
 #define FIGURES       "state.json"
 #define FIGURES_MAX   65536
 #define CYCLE_POLL_MS 50
-#define SHORT_MS      2000  /* a cycle of so long is worth the VM's standing still */
-#define CYCLES_MAX    8     /* … or the last of so many: it will not get shorter */
+#define SHORT_MS      2000  /* a cycle this short is an acceptable downtime */
+#define CYCLES_MAX    8     /* stop waiting for a short cycle after this many */
 #define STILL_MS      60000 /* the longest pause of a VM while its last changes are sent */
 
 struct figures {
@@ -34,7 +34,7 @@ static uint64_t number(struct json_object *o, const char *key)
                : 0;
 }
 
-/* What the replicator says of its cycles (docs/formats.md). */
+/* Reads the replication service's cycle statistics (docs/formats.md). */
 static void read_figures(const char *folder, struct figures *figures)
 {
     AUTO_JSON struct json_object *o = NULL;
@@ -86,14 +86,14 @@ static int await_last(const char *folder, uint64_t tag, long until, struct err *
 
 static int stand_still(virDomainPtr dom, struct err *e)
 {
-    /* Whoever finds it so, should this process die, lets it go on (W5). */
+    /* Record the pause first, so that the VM is resumed even if this process dies (W5). */
     if (virt_state(dom) == VIRT_RUNNING && (!virt_note_halt(dom, true) || virDomainSuspend(dom) < 0)) {
         return err_set(e, RC_FAILED, "cannot pause the VM: %s", virt_why());
     }
     return RC_OK;
 }
 
-/* A VM that was suspended for it goes on. */
+/* Resumes the VM if stand_still() paused it, unless the action was cancelled. */
 static void last_cycle_undo(virDomainPtr dom)
 {
     if (virt_is_halted(dom) && !bounded_cancelled()) {

@@ -1,12 +1,13 @@
 /*
- * last_cycle.h - the last replication cycle before a save.
+ * last_cycle.h - waits for the last replication cycle before a VM is saved.
  *
- * A VM goes to another site with its memory (H1): all that it has written has to be there
- * before it is saved, and it writes nothing after.
+ * When a VM moves to another site with its memory (H1), all its disk writes must reach that site before
+ * the save, and it must write nothing afterwards.
  *
- * The replicator runs cycle after cycle meanwhile (agents/replica). Once they are short the VM is suspended;
- * FOLDER/still says for which save. A cycle that finds both has all that the VM has written, and names that
- * save in its figures. In a live migration, QEMU chooses when to pause the VM (precopy.h).
+ * The replication service (agents/replica) runs cycles continuously. Once the cycles are short, the VM is
+ * paused, and the marker file `still` in the replication directory holds the save's tag. A cycle that
+ * finds the marker and a paused VM transfers all writes, and reports the tag in its statistics. In a live
+ * migration, QEMU chooses when to pause the VM (precopy.h).
  */
 #ifndef CLUSTERD_AGENTS_LAST_CYCLE_H
 #define CLUSTERD_AGENTS_LAST_CYCLE_H
@@ -15,18 +16,20 @@
 
 #include "common/err.h"
 
-#define LAST_CYCLE_STILL "still" /* the file; and the figure, which has the save's tag */
+#define LAST_CYCLE_STILL "still" /* the marker file, and the tag's key in the statistics */
 
-/* RC_OK: the VM is paused, and the other site has all its writes. After a failure the VM runs as before. */
+/* Runs all steps. On RC_OK the VM is paused and the other site has all its writes. After a failure the VM
+ * runs as before. */
 int last_cycle_run(virDomainPtr dom, const char *folder, const char *tag, struct err *e);
 
 /* The separate steps, for a live migration. */
 
 /* Waits, while the VM runs, until the cycles are short. */
 int last_cycle_catch_up(const char *folder, long until, struct err *e);
-/* A cycle that finds this mark and a paused VM has all disk writes. */
+/* Writes the marker file. A cycle that finds the marker and a paused VM transfers all remaining disk
+ * writes. */
 int last_cycle_mark(const char *folder, const char *tag, struct err *e);
-/* Sets the mark for a VM that is already paused, and waits for that cycle. */
+/* Writes the marker for a VM that is already paused, and waits for the last cycle. */
 int last_cycle_flush(const char *folder, const char *tag, struct err *e);
 
 #endif

@@ -19,7 +19,8 @@ static bool is_hosts_medium(const struct domain_disk *k)
            xmlHasProp(k->source_node, X("startupPolicy")) == NULL;
 }
 
-/* libvirt leaves it out where it is missing, and the drive is empty there. The guest notices nothing here. */
+/* Sets startupPolicy='optional', so that a target without the file gets an empty drive. The change does
+ * not affect the running guest. */
 static void make_optional(virDomainPtr dom, const struct domain_disk *k)
 {
     xmlBuffer *b = xmlBufferCreate();
@@ -38,7 +39,7 @@ void media_make_optional(virDomainPtr dom)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
 
-    (void)vm_load_live(dom, &d, NULL); /* after a failure it has no disks */
+    (void)vm_load_live(dom, &d, NULL); /* on failure d has no disks */
     for (size_t i = 0; i < d.n_disks; i++) {
         if (is_hosts_medium(&d.disks[i])) {
             make_optional(dom, &d.disks[i]);

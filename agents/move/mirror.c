@@ -1,4 +1,4 @@
-/* mirror and settle: a running VM's disks get other files (D2). */
+/* mirror.c - the actions `mirror` and `settle`, which move a running VM's disks to other files (D2). */
 #include "move/mirror.h"
 
 #include <inttypes.h>
@@ -18,20 +18,18 @@
 
 #define LOOK_MS   100
 #define SWITCH_MS 5
-#define OTHERS_MS 30000 /* somebody else's job is awaited */
-#define SILENT_MS                                                                                            \
-    90000               /* more than the longest waits in a row: a restart of libvirtd, and the jobs' ends   \
-                         */
-#define END_MS    15000 /* a job's end, once it is wanted */
-#define NAMES_MAX 64    /* that QEMU may have already */
+#define OTHERS_MS 30000 /* wait for another tool's job to finish */
+#define SILENT_MS 90000 /* exceeds a libvirtd restart plus the waits for jobs to end */
+#define END_MS    15000 /* wait for a job to pivot or abort */
+#define NAMES_MAX 64    /* retries for node names already used in QEMU */
 
 static struct mirrors m;
-static struct err why; /* of the failure that ends the action */
-static bool switching; /* from here on a disk may have its new file */
+static struct err why; /* the error that the action reports */
+static bool switching; /* set once a disk may have switched to its new file */
 
-/* ---- before it begins ---- */
+/* ---- waiting for other jobs ---- */
 
-/* Who has a job on the VM that a block copy would not bear, for people; false: nobody. */
+/* Returns true if the VM has a job that conflicts with a block copy, and describes that job in out. */
 static bool is_held(char out[300])
 {
     virDomainBlockJobInfo info;
@@ -73,11 +71,11 @@ static int await_others(void)
     return RC_OK;
 }
 
-/* ---- the copies ---- */
+/* ---- starting the block copies ---- */
 
 /*
- * A libvirtd that died while a copy began does not know the names that it gave in QEMU, and gives them again:
- * each try takes the next one.
+ * Calls virDomainBlockCopy(). If libvirtd crashed while starting a copy, it has forgotten the node names
+ * that it used in QEMU, and reuses them. Each retry makes it try the next name.
  */
 static int copy(const struct mirror *v, const char *xml, virTypedParameterPtr params, int n,
                 unsigned int flags)
@@ -125,7 +123,7 @@ static int begin_all(bool exact)
     return rc;
 }
 
-/* ---- their end ---- */
+/* ---- ending the block copies ---- */
 
 static bool any(enum mirror_state state)
 {
@@ -167,7 +165,8 @@ static bool is_done(void)
     return true;
 }
 
-/* Until that is no more so; false: it still is, or nobody knows. */
+/* Polls the block jobs while is() returns true. Returns false after END_MS, or if the jobs cannot be
+ * queried. */
 static bool outlast(bool (*is)(void), long pause_ms)
 {
     long until = ocf_now_ms() + END_MS;
@@ -179,7 +178,8 @@ static bool outlast(bool (*is)(void), long pause_ms)
     return rc == RC_OK && !is();
 }
 
-/* The disks that have not switched keep their files. False: a job or an overlay remains. */
+/* Aborts the block copies; disks that have not switched keep their old files. Returns false if a job or an
+ * overlay remains. */
 static bool end_copies(void)
 {
     if (mirrors_look(&m, &why) != RC_OK) {
@@ -193,7 +193,8 @@ static bool end_copies(void)
     return outlast(any_job, LOOK_MS) && exact_end(&m, &why) == RC_OK;
 }
 
-/* D2: the guest stands still, so old and new files are the same. RC_OK: all have the new ones. */
+/* Switches all disks to their new files, which equal the old ones because the guest is paused (D2).
+ * Returns RC_OK only if every disk has switched. */
 static int switch_all(void)
 {
     bool ended;
@@ -220,15 +221,16 @@ static int switch_all(void)
     return RC_OK;
 }
 
-/* ---- the whole ---- */
+/* ---- the migration from start to finish ---- */
 
-/* False for a VM outside the cluster, whose definition libvirt updates. */
+/* Returns false for a VM outside the cluster, whose definition libvirt updates. */
 static bool has_definition(void)
 {
     return vm.domain.tree != NULL;
 }
 
-/* By its XML alone: a guest that stands still is not asked for its balloon. */
+/* Reports the updated definition, using only the live XML, because a paused guest cannot answer balloon
+ * queries. */
 static int say_definition(void)
 {
     struct err e = ERR_INIT;
@@ -250,7 +252,8 @@ static void add_pair(const char **names, size_t *n, const char *from, const char
     }
 }
 
-/* libvirt's snapshots name image files. before: all disks are about to switch; else some have not. */
+/* Updates the image paths in the VM's snapshot metadata. `before` is true when all disks are about to
+ * switch, and false after only some of them have switched. */
 static int move_snapshots(bool before)
 {
     const char *names[4 * MIRRORS_MAX];
@@ -285,7 +288,8 @@ static int report_files(void)
     return rc == RC_OK && has_definition() ? say_definition() : rc;
 }
 
-/* The VM is as it was, or says which of its disks have moved. */
+/* Cleans up after a failure and reports it. The VM is either unchanged, or the report names the disks that
+ * have moved. */
 static int fail(bool suspended)
 {
     bool ended = end_copies();
@@ -295,7 +299,7 @@ static int fail(bool suspended)
         ocf_say("note: cannot resume the VM: %s", virt_why());
     }
     mirrors_drop_files(&m);
-    /* D2: where some have the new files, which are the same, that is what it goes on with. */
+    /* Disks that have switched keep their new files, which equal the old ones (D2). */
     ocf_say("settled: %s", ended && report_files() == RC_OK ? "yes" : "no");
     state = virt_state(m.dom);
     ocf_say("state: %s", virt_state_word(state));
@@ -305,7 +309,7 @@ static int fail(bool suspended)
         why.hint, virt_state_word(state), ended ? "" : "; a block copy or its overlay remains");
 }
 
-/* Until little is left to copy. */
+/* Copies the disks while the VM runs, until little data is left. */
 static int copy_while_running(void)
 {
     int rc = backing_copy(&m, &why);
@@ -319,7 +323,7 @@ static int copy_while_running(void)
         mirrors_sync(&m);
     }
     rc = rc == RC_OK ? exact_catch_up(&m, &why) : rc;
-    return rc == RC_OK ? mirrors_watch(&m, false, &why) : rc; /* the guest has written meanwhile */
+    return rc == RC_OK ? mirrors_watch(&m, false, &why) : rc; /* catch up with the latest writes */
 }
 
 static int switch_while_paused(void)
@@ -354,7 +358,7 @@ static int move(void)
     bool ran = virt_state(m.dom) != VIRT_PAUSED, suspended = false;
     int rc = copy_while_running();
 
-    mirrors_hurry(&m); /* what is left is not slowed down while the guest stands still */
+    mirrors_hurry(&m); /* no bandwidth limit during the pause */
     stopped = ocf_now_ms();
     if (rc == RC_OK && (ran || virt_state(m.dom) != VIRT_PAUSED)) {
         suspended = virDomainSuspend(m.dom) == 0;
@@ -381,7 +385,7 @@ static int refuse(void)
                     why.hint[0] ? "; " : "", why.hint);
 }
 
-/* What an agent that died has left: block copies, some disks with new files, the VM suspended. */
+/* Cleans up after a crashed agent, which may have left block copies, some switched disks and a paused VM. */
 static int settle(void)
 {
     int rc = RC_OK;
@@ -411,8 +415,8 @@ static int mirror(void)
         return refuse();
     }
     rc = mirrors_init(&m, true, &why);
-    if (rc == RC_OK &&
-        is_done()) { /* the rest stays until it is off; or an earlier agent has died at its end */
+    if (rc == RC_OK && is_done()) { /* No disk is left to move: the other files move when the VM is off, or an
+                                       earlier agent crashed after the switch. */
         return settle();
     }
     rc = rc == RC_OK ? await_others() : rc;
@@ -430,7 +434,8 @@ static int read_and_settle(void)
 
 /* ---- the actions ---- */
 
-/* mirrors_look() replaces the connection and the domain after a restart of libvirtd. */
+/* Runs fn and then updates a, because mirrors_look() replaces the connection and the domain if libvirtd
+ * restarts. */
 static int with_mirrors(struct action *a, int (*fn)(void))
 {
     int rc;
@@ -453,7 +458,7 @@ int mirror_prepared(struct action *a, const struct mirror *copies, size_t n)
 {
     for (m.n = 0; m.n < n; m.n++) {
         m.v[m.n] = copies[m.n];
-        m.v[m.n].device = true; /* it is not a file of this host */
+        m.v[m.n].device = true; /* not a file on this host */
     }
     return with_mirrors(a, move);
 }
@@ -463,7 +468,7 @@ static int run_settle(struct action *a)
     return with_mirrors(a, read_and_settle);
 }
 
-/* D2: this run has not touched a disk. */
+/* Handles an unmet precondition, and reports that no disk was touched (D2). */
 static int unmet(struct action *a, enum action_unmet what)
 {
     ocf_say("begun: no");
@@ -471,14 +476,15 @@ static int unmet(struct action *a, enum action_unmet what)
                                  : action_unmet(a, what);
 }
 
-/* L2: the child cannot check stall_ms while a call to libvirt or the storage blocks it. */
+/* Lets the parent process time out a silent child, which cannot check stall_ms while libvirt or the
+ * storage blocks it (L2). */
 static int prepare_mirror(struct action *a)
 {
     a->row.silence_ms = ocf_int("stall_ms") + SILENT_MS;
     return OCF_SUCCESS;
 }
 
-/* NEEDS_LAUNCHER: without its daemon nobody would hear which files the VM has: then it keeps the old ones. */
+/* NEEDS_LAUNCHER: if clusterd exits, nothing would record the new files, so the VM keeps the old ones. */
 const struct action_row action_mirror = {
     .name = "mirror",
     .timeout_s = 604800,

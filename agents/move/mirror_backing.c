@@ -16,7 +16,7 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* The backing file of an image of d; NULL: it has none. */
+/* Returns the backing file of image k in domain d, or NULL if it has none. */
 static const struct domain_disk *next_below(const struct domain *d, const struct domain_disk *k)
 {
     return k + 1 < d->disks + d->n_disks && k[1].below > 0 ? k + 1 : NULL;
@@ -31,7 +31,7 @@ static const char *format_of(const struct mirrors *m, const struct domain_disk *
     return k->below == 0 ? image_format(k) : kept != NULL ? (const char *)kept : "raw";
 }
 
-/* The new path of an image; NULL: it stays. */
+/* Returns the new path of an image, or NULL if the image does not move. */
 static const char *target_of(const struct mirrors *m, const char *image)
 {
     for (size_t i = 0; i + 1 < m->paths.n; i += 2) {
@@ -42,7 +42,8 @@ static const char *target_of(const struct mirrors *m, const char *image)
     return NULL;
 }
 
-/* After the switch, libvirt knows only what the headers say. That must be all that it knows now. */
+/* Returns true if the image's header says everything that the live XML says about the image. After the
+ * switch, libvirt has only the headers. */
 static bool describes_itself(const struct mirrors *m, const struct domain_disk *k)
 {
     const struct domain_disk *below = next_below(&m->live, k);
@@ -78,7 +79,7 @@ static void add_file(struct mirrors *m, struct mirror *v, const struct domain_di
     }
     for (size_t i = 0; i < m->backings; i++) {
         if (m->backing[i].to == f->to) {
-            return; /* two disks share it */
+            return; /* already added for another disk */
         }
     }
     m->backings++;
@@ -92,12 +93,13 @@ void backing_plan(struct mirrors *m, const struct domain_disk *disk, struct mirr
 
     if (first != NULL && target_of(m, first->source) != NULL &&
         strcmp(target_of(m, first->source), v->to) == 0) {
-        return; /* the caller wants them merged */
+        return; /* same target as the disk: flatten the chain */
     }
     for (const struct domain_disk *k = first; k != NULL; k = next_below(&m->live, k)) {
         const char *to = target_of(m, k->source);
 
-        if (to != NULL) { /* an image that stays would keep its old backing file */
+        if (to !=
+            NULL) { /* Every image above this one must move too, or it would keep its old backing file. */
             copyable = copyable && ++moving == k->below && !disk_is_bare(to) && describes_itself(m, k);
         }
     }

@@ -1,4 +1,7 @@
-/* mirror_bitmap.c - QEMU's record of the guest's writes during an exact copy, read through its NBD server. */
+/*
+ * mirror_bitmap.c - tracks the guest's writes during an exact copy with a dirty bitmap, read through
+ * QEMU's NBD server.
+ */
 #include "move/mirror.h"
 
 #include <libnbd.h>
@@ -16,14 +19,15 @@
 #define RECORDING "storage-migration"
 #define READING   "storage-migration-pass"
 #define CONTEXT   "qemu:dirty-bitmap:" READING
-#define SOCKETS   "/run/clusterd/replica" /* AppArmor lets QEMU create sockets there */
+#define SOCKETS   "/run/clusterd/replica" /* AppArmor lets QEMU create sockets here */
 #define PATH_SIZE 100
 #define ASK_MAX   0xffff0000u /* NBD's limit, aligned; each request prolongs the pause */
 #define RETRY_MS  100
 
 DEFINE_CLEANUP(cleanup_nbd, struct nbd_handle *, nbd_close)
 
-/* The directory exists while QEMU may have our bitmaps, and the socket while QEMU's NBD server is ours. */
+/* Builds the path of the VM's run directory (name "") or of a file in it. The directory exists while QEMU
+ * may have our bitmaps, and the socket exists while we use QEMU's NBD server. */
 static const char *run_path(const char *name, char out[PATH_SIZE])
 {
     (void)snprintf(out, PATH_SIZE, SOCKETS "/move-%.40s%.8s", vm.uuid, name);
@@ -58,7 +62,8 @@ int bitmap_begin(const struct mirrors *m, const char *node, struct err *e)
     return rc == RC_OK ? call(m, "block-dirty-bitmap-add", bitmap(node, RECORDING), NULL, e) : rc;
 }
 
-/* A replication cycle releases the server soon after it sees the VM's lock. */
+/* Starts QEMU's NBD server, waiting up to wait_ms if it is busy. A replication cycle releases the server
+ * soon after it sees the VM's lock. */
 static int start_server(const struct mirrors *m, long wait_ms, struct err *e)
 {
     long until = ocf_now_ms() + wait_ms;

@@ -1,4 +1,6 @@
-/* mirror_disks.c - the disks of a running VM that move: their new files, and the state of their block copies.
+/*
+ * mirror_disks.c - finds the disks that a live storage migration moves, creates their new files, and
+ * queries their block copies.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -29,17 +31,18 @@
 #include "move/reuse.h"
 
 #define LOOK_MS    100
-#define LIBVIRT_MS 40000 /* libvirtd ends within 30 s when it is restarted */
+#define LIBVIRT_MS 40000 /* a restarting libvirtd exits within 30 s */
 #define X(text)    ((const xmlChar *)(text))
 #define FULL       (1ull << 20)
 
-/* D1: a name may lead elsewhere than it did. */
+/* Compares by name as well as by inode, because a path may no longer lead to the file that QEMU opened
+ * (D1). */
 static bool is_file(const char *a, const char *b)
 {
     return strcmp(a, b) == 0 || files_same(a, b);
 }
 
-/* ---- which disks ---- */
+/* ---- selecting the disks ---- */
 
 static int add(struct mirrors *m, size_t disk, const char *from, const char *to, bool plans, struct err *e)
 {
@@ -57,8 +60,8 @@ static int add(struct mirrors *m, size_t disk, const char *from, const char *to,
     if (!v->device) {
         (void)snprintf(v->overlay, sizeof v->overlay, "%s" SWITCH_SUFFIX, to);
     }
-    if (v->device || from[0] != '/') { /* the header of a network disk cannot be read from here */
-        v->format = "raw";             /* with all that is below it */
+    if (v->device || from[0] != '/') { /* a network disk's header cannot be read here */
+        v->format = "raw";             /* flattens the backing chain */
     } else if (plans && !v->switched) {
         backing_plan(m, k, v);
     }
@@ -66,7 +69,8 @@ static int add(struct mirrors *m, size_t disk, const char *from, const char *to,
     return RC_OK;
 }
 
-/* Whether it is a disk's, or below one; *disk: its own. */
+/* Finds the disk or backing file whose source is `from` or `to`, and sets *disk to its index in
+ * m->live.disks. */
 static bool find_disk(const struct mirrors *m, const char *from, const char *to, size_t *disk)
 {
     for (size_t i = 0; i < m->live.n_disks; i++) {
@@ -102,8 +106,7 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
                                "cannot move image '%s', because the running VM no longer uses it", from)
                      : RC_OK;
         } else if (image_is_medium(&m->live.disks[disk])) {
-            ocf_say("stays: %s",
-                    from); /* another medium in its drive is nothing that a guest would not notice */
+            ocf_say("stays: %s", from); /* the guest would notice a media change */
         } else if (m->live.disks[disk].below == 0) {
             rc = add(m, disk, from, to, all, e);
         } else if (!all && is_overlay_for(&m->live.disks[disk - 1], to)) {
@@ -122,7 +125,7 @@ void mirrors_fini(struct mirrors *m)
     paths_fini(&m->paths);
 }
 
-/* ---- what libvirt is told ---- */
+/* ---- XML for libvirt ---- */
 
 char *mirror_xml(const struct mirrors *m, const struct mirror *v, struct err *e)
 {
@@ -148,14 +151,14 @@ char *mirror_xml(const struct mirrors *m, const struct mirror *v, struct err *e)
     return xml;
 }
 
-/* ---- how far they are ---- */
+/* ---- block job state ---- */
 
 static const char *text_of(const xmlChar *attribute)
 {
     return attribute != NULL ? (const char *)attribute : "";
 }
 
-/* Whether a <source> names that file, device or network disk. */
+/* Returns true if the <source> element refers to this file, device or network disk. */
 static bool is_source(const xmlNode *source, const char *name)
 {
     const xmlNode *server = xml_child(source, "host", false);
@@ -173,8 +176,8 @@ static bool is_source(const xmlNode *source, const char *name)
            strcmp(text, name) == 0;
 }
 
-/* In its last moments libvirt shows the job without its kind and state, and the disk still with the old file.
- */
+/* Derives the block copy's state from the live XML. Just before a job ends, libvirt shows it without type
+ * and state, and still shows the old file. */
 static enum mirror_state state_of(const struct domain_disk *k, const struct mirror *v)
 {
     const xmlNode *job = xml_child(k->node, "mirror", false), *source = xml_child(job, "source", false);
@@ -183,7 +186,7 @@ static enum mirror_state state_of(const struct domain_disk *k, const struct mirr
     enum mirror_state state = MIRROR_ENDS;
 
     if (source == NULL || (v->xml == NULL && !is_source(source, v->to))) {
-        state = MIRROR_NONE; /* or it is somebody else's */
+        state = MIRROR_NONE; /* no job, or another tool's job */
     } else if (ready != NULL && strcmp((const char *)ready, "yes") == 0) {
         state = MIRROR_READY;
     } else if (ready == NULL && kind != NULL && *kind != '\0') {
@@ -207,7 +210,7 @@ static void look_at(struct mirrors *m, struct mirror *v, const struct domain *no
     }
 }
 
-/* A libvirtd that was restarted knows the jobs, which have gone on. */
+/* Reconnects after a restart of libvirtd. The block jobs keep running, and the new libvirtd finds them. */
 static int reconnect(struct mirrors *m, struct err *e)
 {
     long until = ocf_now_ms() + LIBVIRT_MS;
@@ -253,14 +256,14 @@ int mirrors_look(struct mirrors *m, struct err *e)
     return rc;
 }
 
-/* ---- the new files: as empty as can be, with the old ones' options ---- */
+/* ---- the new files: sparse, with the options of the old ones ---- */
 
 static void folder_of(const char *path, char out[PATH_MAX])
 {
     (void)snprintf(out, PATH_MAX, "%.*s", (int)(strrchr(path, '/') - path), path);
 }
 
-/* ---- what is refused ---- */
+/* ---- checks ---- */
 
 static int check_qcow2(const struct mirror *v, const struct qcow2 *q, struct err *e)
 {
@@ -281,7 +284,7 @@ static int check_qcow2(const struct mirror *v, const struct qcow2 *q, struct err
     return RC_REFUSED;
 }
 
-/* What an image takes on its volume, in bytes. */
+/* Returns the bytes allocated to a file, or 0 if it is missing. */
 static unsigned long long taken(const char *path)
 {
     struct stat st;
@@ -315,7 +318,7 @@ unsigned long long mirror_size(const struct mirrors *m, const struct mirror *v)
     return virDomainGetBlockInfo(m->dom, v->disk, &info, 0) == 0 ? info.capacity : 0;
 }
 
-/* The space that the copy of a file needs, in addition to a kept file that it reuses. */
+/* Returns the additional space that the copy of a file needs, allowing for a kept file that it reuses. */
 static unsigned long long growth(const char *path)
 {
     unsigned long long all = taken(path), kept = reuse_bytes(path);
@@ -323,7 +326,8 @@ static unsigned long long growth(const char *path)
     return all > kept ? all - kept : 0;
 }
 
-/* A device does not tell what of it is data: all of it is copied. */
+/* Returns the space needed for a disk and its backing files. A device counts in full, because it does not
+ * report holes. */
 static unsigned long long needed(const struct mirrors *m, const struct mirror *v)
 {
     struct stat st;
@@ -336,7 +340,8 @@ static unsigned long long needed(const struct mirrors *m, const struct mirror *v
     return sum;
 }
 
-/* A full volume would pause every VM that writes there. */
+/* Checks the free space on the target volume of `first`, because a full volume pauses every VM that writes
+ * to it. */
 static int check_room(const struct mirrors *m, const struct mirror *first, struct err *e)
 {
     char folder[PATH_MAX], other[PATH_MAX];
@@ -360,7 +365,7 @@ static int check_room(const struct mirrors *m, const struct mirror *first, struc
                          size_text(need).text, folder, size_text(room).text, size_text(VOLUME_RESERVE).text);
 }
 
-/* ---- making them ---- */
+/* ---- creating the files ---- */
 
 static int fill_raw(const struct mirrors *m, const struct mirror *v, int fd, struct err *e)
 {
@@ -384,7 +389,8 @@ static int fill_qcow2(const struct mirror *v, struct err *e)
     return rc == RC_OK ? qcow2_make(v->to, &q, v->below, v->below_format, e) : rc;
 }
 
-/* A job of its own has created or checked it (D6, D12). QEMU copies only between disks of the same size. */
+/* Activates and opens a target that is not a file. An earlier job has created or checked the target (D6,
+ * D12). A larger target gets a slice, because QEMU copies only between disks of equal size. */
 static int wake(const struct mirrors *m, struct mirror *v, struct err *e)
 {
     unsigned long long size = mirror_size(m, v);
@@ -400,7 +406,7 @@ static int wake(const struct mirrors *m, struct mirror *v, struct err *e)
     return rc == RC_OK ? target_open(v->to, size, &v->part, e) : rc;
 }
 
-/* D3: the name was never used before. */
+/* Creates the disk's new file, under a name that was never used before (D3). */
 static int make(struct mirrors *m, struct mirror *v, struct err *e)
 {
     struct stat st;
@@ -419,7 +425,7 @@ static int make(struct mirrors *m, struct mirror *v, struct err *e)
     }
     v->made = true;
     if (stat(v->from, &st) == 0 && S_ISREG(st.st_mode)) {
-        (void)fchmod(fd, st.st_mode & 0777); /* libvirt hands it over to QEMU's user */
+        (void)fchmod(fd, st.st_mode & 0777); /* libvirt sets the owner to QEMU's user */
     }
     if (v->exact != NULL) {
         m->pace.total += taken(v->from);
@@ -458,7 +464,7 @@ static void sync_file(const char *path)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 
     if (fd >= 0) {
-        (void)fdatasync(fd); /* QEMU does it again, and hears of errors */
+        (void)fdatasync(fd); /* QEMU syncs again and sees any error */
         (void)close(fd);
     }
 }
@@ -499,7 +505,7 @@ void mirrors_drop_files(struct mirrors *m)
     for (size_t i = 0; i < m->n; i++) {
         struct mirror *v = &m->v[i];
 
-        /* D3: no job has it, the VM does not, and nobody writes it. */
+        /* Delete the file only if no block job, VM or other writer uses it (D3). */
         if (v->made && !v->switched && v->state == MIRROR_NONE && imagelock_is_written(v->to) != 1) {
             v->made = unlink(v->to) < 0;
         }

@@ -1,11 +1,13 @@
 /*
- * mirror_exact.c - the exact copy of a running VM's image, which keeps internal snapshots, can update a kept
- * file and skips holes. QEMU's block copy does none of that, so the agent copies the file, and then what the
- * guest has written.
+ * mirror_exact.c - makes an exact (byte for byte) copy of a running VM's image.
+ *
+ * Unlike QEMU's block copy, an exact copy keeps internal snapshots, skips holes, and can update a file
+ * kept from an earlier move. The agent copies the file itself, and then the parts that the guest has
+ * written since.
  *
  * libvirt switches files only at the end of a block copy. The paused VM therefore gets an empty overlay,
- * whose shallow block copy has nothing to do. D2: the guest never runs on the overlay, so the old file has
- * every write.
+ * whose shallow block copy has nothing to do. The guest never runs on the overlay, so the old file has
+ * every write (D2).
  */
 #include "move/mirror.h"
 
@@ -23,18 +25,18 @@
 #include "move/reuse.h"
 
 #define SERVER_MS 10000
-#define SMALL     (8u << 20) /* a pass of this size, or of SHORT_MS, can be done while the VM is paused */
+#define SMALL     (8u << 20) /* a pass within this size or SHORT_MS fits in the pause */
 #define SHORT_MS  200
 #define UNDO_MS   15000
 #define POLL_MS   5
 #define LARGE     (UINT64_C(256) << 30)
-#define SPARSE    16          /* the ratio of a disk's size to its data */
-#define L2_MAX    (64u << 20) /* of qcow2 tables, which are compared while the VM is paused */
+#define SPARSE    16          /* a disk is sparse if at most 1/16 of it is data */
+#define L2_MAX    (64u << 20) /* limit for the L2 tables compared during the pause */
 #define X(text)   ((const xmlChar *)(text))
 
 struct exact {
-    char node[64]; /* QEMU's name for the image */
-    uint64_t size; /* of the guest's disk */
+    char node[64]; /* QEMU's block node name of the image */
+    uint64_t size; /* the disk's virtual size */
     struct copy_pace *pace;
     struct copy_pair files;
     struct qcow2_walk walk;
@@ -52,7 +54,7 @@ static int copy_part(void *ctx, struct range part, struct err *e)
     return copy_changes(x->pace, &x->files, part.at, part.end, e);
 }
 
-/* ---- which disks ---- */
+/* ---- selecting the disks ---- */
 
 static void release(struct mirror *v)
 {
@@ -66,7 +68,7 @@ static void release(struct mirror *v)
     }
 }
 
-/* Since libvirt 10, a raw image has no format node. */
+/* Adds a dirty bitmap to the image's block node. Since libvirt 10, a raw image has only a storage node. */
 static int begin_tracking(const struct mirrors *m, struct mirror *v, struct err *e)
 {
     AUTO_XML_TEXT xmlChar *index = xmlGetNoNsProp(domain_disk(&m->live, v->disk)->source_node, X("index"));
@@ -84,7 +86,7 @@ static int begin_tracking(const struct mirrors *m, struct mirror *v, struct err 
     return bitmap_begin(m, x->node, e);
 }
 
-/* Tries each step of a pass, so that an obstacle shows before anything is copied. */
+/* Sets up an exact copy and tries each step of a pass, so that problems show before anything is copied. */
 static int prepare(struct mirrors *m, struct mirror *v, uint64_t most_l2_bytes, struct err *e)
 {
     CLEANUP(buf_fini) struct buf written = BUF_INIT;
@@ -111,8 +113,8 @@ static int prepare(struct mirrors *m, struct mirror *v, uint64_t most_l2_bytes, 
 }
 
 /*
- * Without a backing file, a block copy writes zeros over the whole disk. Its time grows with the disk's size,
- * and a qcow2 copy gets 128 MiB of tables per TiB.
+ * Returns true if a block copy would be wasteful. Without a backing file, it writes zeros over the whole
+ * disk. Its time grows with the disk's size, and a qcow2 copy gets 128 MiB of tables per TiB.
  */
 static bool is_large_and_sparse(const struct mirrors *m, const struct mirror *v)
 {
@@ -123,7 +125,8 @@ static bool is_large_and_sparse(const struct mirrors *m, const struct mirror *v)
            copy_data_size(&st) < size / SPARSE;
 }
 
-/* A block copy rearranges a qcow2 file, so that a kept file would differ from the copy everywhere. */
+/* Chooses an exact copy for a disk with internal snapshots, a kept file or mostly holes. `keep` also needs
+ * one, because a block copy rearranges a qcow2 file, and a move back could then reuse nothing. */
 static int choose(struct mirrors *m, struct mirror *v, struct err *e)
 {
     struct qcow2 q = {0};
@@ -252,7 +255,8 @@ static void describe_disk(const struct mirrors *m, const char *name, xmlNode *li
     }
 }
 
-/* QEMU then writes out the old images' metadata and bitmaps, and keeps them open only for reading. */
+/* Puts an empty overlay on each disk with an exact copy. QEMU then flushes the old images' metadata and
+ * bitmaps, and reopens them read-only. */
 static int add_overlays(const struct mirrors *m, const struct domain *now, struct err *e)
 {
     static const char empty[] = "<domainsnapshot><name>clusterd-switch</name><disks/></domainsnapshot>";
@@ -283,7 +287,8 @@ static int add_overlays(const struct mirrors *m, const struct domain *now, struc
     return RC_OK;
 }
 
-/* libvirt refuses snapshots during a block copy, but that starts only after the agent's own copies. */
+/* Fails if a disk without an exact copy has gained an internal snapshot. libvirt refuses snapshots during
+ * a block copy, but that copy starts only after the agent's own copies. */
 static int check_no_snapshots(const struct mirror *v, struct err *e)
 {
     struct qcow2 q = {0};
@@ -322,7 +327,8 @@ int exact_complete(struct mirrors *m, struct err *e)
     return rc;
 }
 
-/* A commit, because somebody may have resumed the VM by hand. libvirt refuses the pivot until it is ready. */
+/* Removes the overlay with a block commit, because an operator may have resumed the VM on it. The pivot is
+ * retried, because libvirt refuses it until the commit is ready. */
 static int remove_overlay(struct mirrors *m, const struct mirror *v, struct err *e)
 {
     long until = ocf_now_ms() + UNDO_MS;

@@ -1,4 +1,7 @@
-/* mirror_watch.c - block copies on their way: progress, limit, and when they get no further. */
+/*
+ * mirror_watch.c - monitors running block copies: reports progress, applies the bandwidth limit and
+ * detects stalls.
+ */
 #include "move/mirror.h"
 
 #include <inttypes.h>
@@ -15,20 +18,20 @@
 #define NEAR_MS   10
 #define SWITCH_MS 5
 #define SAY_MS    500
-#define EMPTY     16            /* so much faster than data are empty parts passed */
-#define FAIR_MS   1000          /* QEMU writes in steps */
+#define EMPTY     16            /* holes may be copied this many times faster than data */
+#define FAIR_MS   1000          /* burst allowance, because QEMU writes in steps */
 #define BUFFER    (16ull << 20) /* QEMU copies this much of a disk at a time */
-#define SMALL     (8ull << 20)  /* left to copy when the guest is suspended: a part of its stop */
+#define SMALL     (8ull << 20)  /* pause the guest when this little is left to copy */
 
-/* How the copies get on, in bytes and ms. */
+/* The progress of all block copies, in bytes and milliseconds. */
 static struct {
     unsigned long long left, total;
-    unsigned long long first;       /* what the first pass has to copy */
-    unsigned long long least, done; /* left at the best moment, and copied by then */
+    unsigned long long first;       /* size of the first pass */
+    unsigned long long least, done; /* the lowest `left` so far; bytes copied at that time */
     long better_ms;
-    double fraction; /* as it was said, at said_ms; it never goes back */
+    double fraction; /* progress to report; never decreases */
     long said_ms;
-    /* the limit as it is, and what was copied, and stood in the new files, when that was chosen */
+    /* QEMU's current limit; bytes copied and bytes allocated in the new files when it was last adjusted */
     unsigned long long speed, steered, written;
     long began_ms;
 } p;
@@ -59,7 +62,7 @@ static void count(const struct mirrors *m)
     }
 }
 
-/* Of all disks together, in bytes a second; 0: any. */
+/* Sets the bandwidth limit for all disks together, in bytes per second; 0 means unlimited. */
 static void set_speed(const struct mirrors *m, unsigned long long speed)
 {
     if (speed == p.speed) {
@@ -73,8 +76,9 @@ static void set_speed(const struct mirrors *m, unsigned long long speed)
 }
 
 /*
- * QEMU counts what is empty like data. So its limit is raised while the new files do not grow, and a sparse
- * disk takes little longer than its data do; what has come too fast where they begin is made up for.
+ * Adjusts QEMU's bandwidth limit. QEMU counts holes like data, so the limit is raised while the new files
+ * do not grow. A sparse disk then takes little longer than its data alone. Any excess when data resumes is
+ * compensated by a lower limit.
  */
 static void steer(const struct mirrors *m)
 {
@@ -117,7 +121,7 @@ static bool all_ready(const struct mirrors *m)
     return true;
 }
 
-/* libvirt does not tell why a job has failed. */
+/* Fails if a block job has disappeared. libvirt does not report why a job failed. */
 static int check_lost(const struct mirrors *m, struct err *e)
 {
     for (size_t i = 0; i < m->n; i++) {
@@ -154,7 +158,7 @@ static int stalled(struct err *e)
                    duration_text(ocf_int("stall_ms")).text, size_text(p.left).text);
 }
 
-/* still: the guest stands still; so all has to be there. */
+/* Returns true if the wait is over. If the guest is paused (`still`), all copies must be in sync. */
 static bool is_enough(const struct mirrors *m, bool still)
 {
     if (!still && ocf_bool("quick") && p.first > 0 && p.total - p.left >= p.first) {
@@ -163,8 +167,8 @@ static bool is_enough(const struct mirrors *m, bool still)
     return all_ready(m) && (still || p.left <= SMALL);
 }
 
-/* Looks more often towards the end, so that a finished copy does not wait. With a limit, steer() needs even
- * steps. */
+/* Returns the polling interval, which shrinks near the end so that a finished copy does not wait. With a
+ * bandwidth limit it is constant, because steer() needs even steps. */
 static long pause_ms(void)
 {
     unsigned long long done = p.total - p.left;

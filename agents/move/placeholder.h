@@ -17,16 +17,17 @@
 /* What two nodes compare to see that a volume's device is the same disk. */
 struct device_facts {
     unsigned long long bytes;
-    char luns[DEVICE_LUNS_SIZE]; /* empty: unknown */
+    char luns[DEVICE_LUNS_SIZE]; /* "" if unknown */
     bool read_only;
 };
 
-/* Reads from the device, bypassing the page cache. */
+/* Gets the device's size, LUNs and read-only flag. Also tests that the device is readable, bypassing the
+ * page cache. */
 int placeholder_probe_device(const char *device, struct device_facts *out, struct err *e);
 /*
- * Checks that the volumes in parameter `exclusive_volumes` can follow all their VMs, since a VM that has
- * arrived cannot return. *xml (owned by the caller) is the domain XML for the target; NULL without that
- * parameter.
+ * Checks that the volumes in the parameter `exclusive_volumes` can move with all their VMs, because a VM
+ * that has arrived cannot return. *xml gets the domain XML for the target, which the caller frees, or NULL
+ * if the parameter is empty.
  */
 int placeholder_plan(virDomainPtr dom, char **xml, struct err *e);
 

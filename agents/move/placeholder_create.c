@@ -26,10 +26,9 @@
 #define VALIDATE_S "5"
 #define NO_PROGRAM "couldn't find command: "
 #define RAW_OPEN_RW                                                                                          \
-    9010000 /* from this version on, libvirt opens a writable raw image for writing at once                  \
-             */
+    9010000 /* from this version on, libvirt opens a writable raw image read-write immediately */
 
-/* The part of the path that is below the directory; NULL: it is elsewhere. */
+/* Returns the path relative to the directory, or NULL if the path is not inside it. */
 static const char *relative_to(const char *directory, const char *path)
 {
     size_t n = strlen(directory);
@@ -40,7 +39,7 @@ static const char *relative_to(const char *directory, const char *path)
                : NULL;
 }
 
-/* ---- can this host mount the volume? ---- */
+/* ---- checking that this host can mount the volume ---- */
 
 int placeholder_probe_device(const char *device, struct device_facts *out, struct err *e)
 {
@@ -76,7 +75,8 @@ static int check_device(const xmlNode *volume, struct err *e)
                : rc;
 }
 
-/* fsopen() loads the kernel module if necessary. Other errors say nothing about the driver. */
+/* Checks that the kernel supports the file system type. fsopen() loads the module if necessary. Only
+ * ENODEV shows that the driver is missing. */
 static int check_driver(const char *type, struct err *e)
 {
     AUTO_CLOSE int fd = (int)syscall(SYS_fsopen, type, 0u);
@@ -89,7 +89,8 @@ static int check_driver(const char *type, struct err *e)
                : RC_OK;
 }
 
-/* The Filesystem agent refuses a mount point that has other mounts below it. */
+/* Checks that nothing is mounted at or below path, because the Filesystem agent would refuse to mount the
+ * volume. */
 static int check_mount_point(const char *path, struct err *e)
 {
     CLEANUP(shared_fini) struct shared s = {.n = 0};
@@ -114,9 +115,9 @@ static int check_mount_point(const char *path, struct err *e)
 }
 
 /*
- * The agent's parameters are unknown here, and the devices of lower agents are inactive. So the only result
- * of validate-all that counts is a missing program, which all agents of resource-agents report in the same
- * words.
+ * Checks that the programs that an OCF agent needs are installed. The agent's parameters are unknown here
+ * and underlying devices are inactive, so other validate-all errors are ignored. All agents of
+ * resource-agents report a missing program with the same message.
  */
 static int check_programs(const char *agent, const xmlNode *volume, struct err *e)
 {
@@ -151,7 +152,8 @@ static int check_agents(const xmlNode *volume, struct err *e)
     return rc;
 }
 
-/* A VM that has arrived loses its memory if the mount fails, so everything that can be checked is. */
+/* Checks everything that could prevent the mount, because a VM that has arrived loses its memory if the
+ * mount fails. */
 static int check_volume(const xmlNode *volume, struct err *e)
 {
     int rc = check_device(volume, e);
@@ -161,7 +163,7 @@ static int check_volume(const xmlNode *volume, struct err *e)
     return rc == RC_OK ? check_agents(volume, e) : rc;
 }
 
-/* ---- the files ---- */
+/* ---- creating the placeholder files ---- */
 
 static bool make_parents(int root, const char *name)
 {
@@ -176,7 +178,7 @@ static bool make_parents(int root, const char *name)
     return true;
 }
 
-/* Where possible it is read-only, so that a premature resume fails. */
+/* Returns the placeholder's file mode: read-only where possible, so that a premature resume fails. */
 static mode_t mode_of(const xmlNode *image)
 {
     unsigned long version = 0;
@@ -203,7 +205,8 @@ static int format_file(int fd, const xmlNode *image, struct err *e)
                : err_set(e, RC_IO, "cannot set the size of a placeholder: %s", strerror(errno));
 }
 
-/* It gets its name when it is complete, because VMs that share a backing file arrive simultaneously. */
+/* Creates a placeholder under a temporary name and then renames it, because VMs that share a backing file
+ * arrive simultaneously. */
 static int make_file(int root, const char *name, const xmlNode *image, struct err *e)
 {
     const char *path = placeholder_attribute(image, "path");

@@ -1,4 +1,7 @@
-/* placeholder_plan.c - on the source: can the exclusive volumes follow, and which placeholders are needed? */
+/*
+ * placeholder_plan.c - on the source: checks that the exclusive volumes can move, and lists the
+ * placeholders to create.
+ */
 #include "move/placeholder.h"
 
 #include <dirent.h>
@@ -22,12 +25,12 @@
 #include "volume/volume.h"
 
 #define X(text)       ((const xmlChar *)(text))
-#define USERS_WAIT_MS 3000 /* the cluster's own checks open files on a volume for a moment */
+#define USERS_WAIT_MS 3000 /* the cluster's own checks open files briefly */
 #define USERS_POLL_MS 200
 
 /* Offsets in a qcow2 header. */
 enum { QCOW2_VERSION = 4, QCOW2_SIZE = 24, QCOW2_CRYPT = 32, QCOW2_FEATURES = 72, QCOW2_HEADER = 80 };
-#define QCOW2_DATA_FILE 4u /* an incompatible feature */
+#define QCOW2_DATA_FILE 4u /* a bit in the incompatible features field */
 
 static bool is_on(const struct domain_disk *k, const char *volume)
 {
@@ -55,7 +58,8 @@ static uint64_t big_endian(const uint8_t *bytes, unsigned n)
     return value;
 }
 
-/* *bytes: the size that the guest sees. An emulated IDE or SCSI disk keeps the placeholder's size. */
+/* Checks that the image can have a placeholder, and gets its virtual size. The size must be exact, because
+ * an emulated IDE or SCSI disk keeps the placeholder's size. */
 static int measure(const struct domain_disk *k, struct stat *st, unsigned long long *bytes, struct err *e)
 {
     AUTO_CLOSE int fd = open(k->source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -119,7 +123,7 @@ static int list_images(const struct domain *d, const char *volume, pid_t qemu, x
     return RC_OK;
 }
 
-/* ---- who uses the volume ---- */
+/* ---- processes that use the volume ---- */
 
 static bool is_disk(const struct domain *d, const char *volume, const struct stat *file)
 {
@@ -133,7 +137,8 @@ static bool is_disk(const struct domain *d, const char *volume, const struct sta
     return false;
 }
 
-/* Finds a file on the volume that QEMU has open, and that is not a disk of the domain. d NULL: any file. */
+/* Finds a file on the volume that QEMU has open and that is not a disk of d. If d is NULL, any open file
+ * counts. */
 static bool finds_open_file(pid_t qemu, const char *volume, const struct domain *d, char out[PATH_MAX])
 {
     AUTO_CLOSEDIR DIR *dir = NULL;
@@ -156,7 +161,8 @@ static bool finds_open_file(pid_t qemu, const char *volume, const struct domain 
     return false;
 }
 
-/* Every VM of the volume must be able to leave. Otherwise the first one to arrive would wait for it. */
+/* Checks that a VM that uses the volume can migrate too. Otherwise the VMs that have already arrived would
+ * wait for it. */
 static int check_qemu(virConnectPtr conn, const struct qemu *q, const char *volume, struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
@@ -169,7 +175,7 @@ static int check_qemu(virConnectPtr conn, const struct qemu *q, const char *volu
     if (virt_find(conn, q->uuid, &dom) <= 0 || vm_parse_live(dom, &d, NULL) != RC_OK ||
         !virt_is_marked(dom)) {
         return qemu_find(q->uuid) == 0
-                   ? RC_OK /* it has just left */
+                   ? RC_OK /* the VM has just left */
                    : err_set(e, RC_BUSY, "VM '%s' uses '%.200s', and is not managed by the cluster", q->name,
                              file);
     }
@@ -226,7 +232,7 @@ static int check_users(virConnectPtr conn, const char *volume, struct err *e)
     return rc;
 }
 
-/* Otherwise the unmount writes the host's cached data while the VMs are paused. */
+/* Flushes the volume now. Otherwise the unmount would write the cached data while the VMs are paused. */
 static void flush_volume(const char *volume)
 {
     AUTO_CLOSE int fd = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -281,8 +287,9 @@ static xmlNode *add_list(const struct domain *d)
 }
 
 /*
- * The migratable XML omits backing files that libvirt has found in the images. The target would look for them
- * in the placeholders, find none, and the guest would read zeros.
+ * Copies the backing chains from the live XML into d. The migratable XML omits backing files that libvirt
+ * found in the image headers. The target would find none in the placeholders, and the guest would read
+ * zeros.
  */
 static int name_backing_files(virDomainPtr dom, struct domain *d, struct err *e)
 {

@@ -27,7 +27,7 @@
 #include "volume/volume.h"
 
 #define PROGRESS_DIR "/run/clusterd/precopy"
-#define SOCKET_PATH  "/run/clusterd/replica/%s/memory" /* the replicator has made the directory for QEMU */
+#define SOCKET_PATH  "/run/clusterd/replica/%s/memory" /* the replicator creates this directory for QEMU */
 #define POLL_MS      10
 #define STATUS_MS    50
 #define ADJUST_MS    1000
@@ -36,7 +36,7 @@
 #define STALL_MS     60000
 #define DOWNTIME_MS  300        /* QEMU's default */
 #define RATE_MIN     (2u << 20) /* bytes per second */
-#define PASSES_MAX   3          /* times the size of the VM's memory */
+#define PASSES_MAX   3          /* limit for the file, in multiples of the VM's memory */
 
 /* ---- shared progress ---- */
 
@@ -91,7 +91,7 @@ int precopy_announce(struct precopy *p, struct err *e)
     return rc < 0 ? rc : RC_OK;
 }
 
-/* The file stays, because the replicator may start another turn before this process exits. */
+/* The progress file is not deleted, because the replicator may read it again before this process exits. */
 void precopy_end(struct precopy *p)
 {
     if (p->progress != NULL) {
@@ -103,7 +103,7 @@ void precopy_end(struct precopy *p)
 
 /* ---- QEMU ---- */
 
-/* status may be NULL. It gets the member of that name in the result. */
+/* Runs a QMP command. Unless status is NULL, it gets the "status" member of the result. */
 static int monitor(virDomainPtr dom, const char *command, const char *arguments, char status[32],
                    struct err *e)
 {
@@ -145,7 +145,8 @@ static bool is_over(const char *status)
            strcmp(status, "cancelled") == 0 || strcmp(status, "none") == 0;
 }
 
-/* libvirt gives QEMU's own pause at the switchover another reason. */
+/* libvirt reports QEMU's own pause at the switchover with a different reason, so that pause does not
+ * count. */
 bool precopy_is_suspended(virDomainPtr dom)
 {
     int state, reason;
@@ -172,15 +173,16 @@ void precopy_cancel(virDomainPtr dom)
 struct stream {
     struct precopy *p;
     int file, socket;
-    bool closed; /* by QEMU */
+    bool closed; /* QEMU has closed the socket */
     struct growing_sum *sum;
     uint8_t *chunk;
-    uint64_t limit;      /* of the file's size */
-    uint64_t rate, sent; /* of the link, in bytes per second; progress.sent at adjusted_ms */
+    uint64_t limit;      /* maximum file size */
+    uint64_t rate, sent; /* link rate in bytes per second; progress.sent at adjusted_ms */
     long adjusted_ms, moved_ms;
 };
 
-/* Twice the link's rate lets the rate grow, and keeps QEMU's estimate of the downtime near the truth. */
+/* Limits QEMU to twice the link's measured rate. That lets the rate grow, and keeps QEMU's downtime
+ * estimate realistic. */
 static int set_speed(const struct stream *t, struct err *e)
 {
     char arguments[100];
@@ -205,8 +207,8 @@ static int append(struct stream *t, const uint8_t *data, size_t len, struct err 
     return RC_OK;
 }
 
-/* The XML is the one that libvirt saves. The cookie has the CPU with the features that the guest really has.
- */
+/* Creates the file and writes libvirt's save header, with the XML that libvirt would save. The cookie
+ * holds the guest's actual CPU features. */
 static int write_head(struct stream *t, struct err *e)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(t->p->dom, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE |
@@ -252,7 +254,7 @@ static int start_migration(struct stream *t, struct err *e)
     return rc;
 }
 
-/* Appends what QEMU sends within a moment. */
+/* Waits up to POLL_MS for data from QEMU, and appends it to the file. */
 static int read_some(struct stream *t, struct err *e)
 {
     struct pollfd readable = {t->socket, POLLIN, 0};
@@ -303,7 +305,8 @@ static int check_limits(const struct stream *t, struct err *e)
     return check_time(t, e);
 }
 
-/* The link carries no memory during a disk cycle, so the rate falls slowly. */
+/* Updates the link's rate, checks the limits and adjusts QEMU's speed. The estimate falls only gradually,
+ * because the link carries no memory during a disk cycle. */
 static int adjust(struct stream *t, struct err *e)
 {
     uint64_t sent = t->p->progress->sent;
@@ -316,13 +319,14 @@ static int adjust(struct stream *t, struct err *e)
     t->sent = sent;
     t->adjusted_ms = now;
     rc = check_limits(t, e);
-    if (rc == RC_OK && fdatasync(t->file) < 0) { /* so that little is left for the pause */
+    if (rc == RC_OK && fdatasync(t->file) < 0) { /* keeps the sync during the pause short */
         rc = err_set(e, RC_IO, "cannot sync '%s': %s", t->p->file, strerror(errno));
     }
     return rc == RC_OK ? set_speed(t, e) : rc;
 }
 
-/* In this order, a pause that precedes the switchover is always noticed. */
+/* Gets the migration status, and fails if an operator has paused the VM. Checking in this order never
+ * misses a pause that precedes the switchover. */
 static int read_status(const struct stream *t, char status[32], struct err *e)
 {
     int rc = monitor(t->p->dom, "query-migrate", "", status, e);
@@ -332,7 +336,7 @@ static int read_status(const struct stream *t, char status[32], struct err *e)
                : rc;
 }
 
-/* Until QEMU has paused the guest. The file is at most half a second ahead of the link. */
+/* Copies memory until QEMU has paused the guest. The file stays at most half a second ahead of the link. */
 static int copy_while_running(struct stream *t, struct err *e)
 {
     const struct precopy_progress *progress = t->p->progress;
@@ -360,14 +364,15 @@ static int copy_while_running(struct stream *t, struct err *e)
     return rc;
 }
 
-/* H1: QEMU closes the disks only after the other site has all their writes. */
+/* Replicates the last disk writes and then copies the remaining memory. QEMU closes the disks only after
+ * the other site has all their writes (H1). */
 static int copy_rest(struct stream *t, struct err *e)
 {
     char status[32] = "";
     int rc;
 
     t->p->stopped = ocf_now_ms();
-    (void)virt_note_halt(t->p->dom, true); /* W5: if this process dies, the cluster resumes the VM */
+    (void)virt_note_halt(t->p->dom, true); /* so that the VM is resumed if this process dies (W5) */
     t->p->progress->paused = true;
     rc = t->p->flush_disks(e);
     rc = rc == RC_OK ? monitor(t->p->dom, "migrate-continue", "\"state\":\"pre-switchover\"", NULL, e) : rc;

@@ -21,15 +21,16 @@
 /* Shared memory of the agent and the replicator, which run on the same host. */
 struct precopy_progress {
     char file[PATH_MAX];
-    uint64_t tag;             /* of the save */
+    uint64_t tag;             /* identifies the save */
     _Atomic uint64_t written; /* bytes in the file */
-    _Atomic uint64_t sent;    /* by the replicator: bytes that the other site has */
-    atomic_bool cancelled;    /* by the replicator: the other site no longer wants the VM */
+    _Atomic uint64_t sent;    /* set by the replicator: bytes the other site has received */
+    atomic_bool cancelled;    /* set by the replicator: the other site refuses the VM */
     atomic_bool paused;       /* QEMU has paused the guest */
-    atomic_bool ended;        /* the agent writes no more */
+    atomic_bool ended;        /* the agent has stopped writing */
 };
 
-/* For the replicator. NULL: no agent is saving the VM in this way. */
+/* Maps the shared progress, for the replicator. Returns NULL if no agent is running a pre-copy save of the
+ * VM. */
 struct precopy_progress *precopy_attach(const char *uuid);
 void precopy_detach(struct precopy_progress *progress);
 
@@ -38,8 +39,8 @@ struct precopy {
     const struct domain *live;
     const char *file; /* must not exist */
     uint64_t tag;
-    long until; /* ocf_now_ms() */
-    /* Called while the guest is paused: RC_OK once the other site has all disk writes. */
+    long until; /* deadline, in ocf_now_ms() time */
+    /* Called while the guest is paused. Must return RC_OK only when the other site has all disk writes. */
     int (*flush_disks)(struct err *e);
     /* Results: */
     long stopped; /* ocf_now_ms() when the guest was paused */
@@ -48,18 +49,21 @@ struct precopy {
     struct precopy_progress *progress;
 };
 
-/* Tells the replicator, whose cycles from now on may capture the disks while QEMU migrates the VM. */
+/* Creates the shared progress. From then on, replication cycles may capture the disks while QEMU migrates
+ * the VM. */
 int precopy_announce(struct precopy *p, struct err *e);
 /*
- * RC_OK: the file is complete and durable, and the VM is paused; the caller stops it. Otherwise QEMU's
- * migration has ended, and the VM runs or can be resumed.
+ * Runs the save. On RC_OK the file is complete and synced, and the VM is paused; the caller stops it.
+ * After a failure, QEMU's migration has ended, and the VM runs or can be resumed.
  */
 int precopy_run(struct precopy *p, struct err *e);
-/* After precopy_announce(), whatever its result. */
+/* Marks the save as ended and unmaps the progress. Call this after precopy_announce(), even if that
+ * failed. */
 void precopy_end(struct precopy *p);
 /* True if an operator has paused the guest. Nothing may resume it then, at either site. */
 bool precopy_is_suspended(virDomainPtr dom);
-/* Ends a migration that libvirt does not know of. QEMU then resumes a guest that it has paused. */
+/* Cancels a QEMU migration that was started without libvirt. QEMU then resumes the guest if it had paused
+ * it. */
 void precopy_cancel(virDomainPtr dom);
 
 #endif

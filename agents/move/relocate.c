@@ -1,9 +1,10 @@
 /*
- * relocate: moves the disks of a VM that is not in the cluster yet from this host to a volume.
+ * relocate.c - the action `relocate`: moves the disks of a VM that is not in the cluster yet from this
+ * host to a volume.
  *
  * The VM stays under libvirt's control throughout. libvirt changes its persistent definition when a disk
- * switches to the new file, and the guest is paused at that time. So after any failure, the definition names
- * files that have all of the guest's writes.
+ * switches to the new file, and the guest is paused at that time. So after any failure, the definition
+ * names files that have all of the guest's writes.
  */
 #include "move/relocate.h"
 
@@ -22,7 +23,7 @@
 
 extern const struct action_row action_mirror;
 
-/* The copy of a disk, or NULL if the disk stays. */
+/* Returns the path of the disk's copy, or NULL if the disk does not move. */
 static const char *destination(const struct action *a, const struct domain_disk *k)
 {
     for (size_t i = 0; i < a->paths.n && k->below == 0; i += 2) {
@@ -148,7 +149,8 @@ int relocate_active(struct action *a, int (*copy)(struct action *a))
     return rc;
 }
 
-/* QEMU copies the disks, and nobody can start the VM meanwhile. The guest never runs. */
+/* Starts the VM paused, so that QEMU copies the disks and nothing else can start the VM meanwhile. The
+ * guest never runs. */
 static int relocate_stopped(struct action *a)
 {
     int rc;

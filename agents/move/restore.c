@@ -1,4 +1,7 @@
-/* restore.c - the second half of a quick migration (C6, S7): what save.c has left comes up paused. */
+/*
+ * restore.c - the target's side of a quick migration (C6, S7): the actions `receive` and `restore` load
+ * the state that save.c wrote into a paused VM.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <libvirt/libvirt-qemu.h>
@@ -37,9 +40,9 @@
 
 #define LOOK_MS   10
 #define WAIT_MS   100
-#define SILENT_MS 30000 /* its source may sync for long */
-#define READ_MS   2000  /* what is on the storage can be read there, if not at once */
-#define STALL_MS  60000 /* libvirt reads nothing from the pipe; it starts QEMU in this time */
+#define SILENT_MS 30000 /* the source's sync may take long */
+#define READ_MS   2000  /* wait for announced data to become readable */
+#define STALL_MS  60000 /* the pipe is not read while libvirt starts QEMU */
 #define PIPE_SIZE (1 << 20)
 #define FAILED    "failed: "
 
@@ -51,33 +54,33 @@ static int prepare_files(struct action *a)
     return save_files_find(&f);
 }
 
-/* ---- receive ---- */
+/* ---- receiving a live save ---- */
 
 /*
- * The other half of warm.h: the VM comes into being at its target while its memory is still being
- * written, and stands paused there.
+ * The state of the action `receive`, the target's side of warm.h. It loads the memory into a paused VM
+ * while the source is still writing the file.
  *
- * It gets the end of its memory only once all of it is known to be good, and its source has ended (C4): so it
- * cannot open its disks before. It never runs on its own: `restore` takes it as the saved state that it is
- * (C6), or it is ended (C5).
+ * QEMU gets the end of the memory only after all of it is verified and the source's QEMU has exited (C4),
+ * so it cannot open the disks earlier. The VM is never resumed here: `restore` accepts it as the saved
+ * state (C6), or it is destroyed (C5).
  */
 
 static struct {
     virConnectPtr conn;
-    char pipe[PATH_MAX]; /* from which libvirt reads */
+    char pipe[PATH_MAX]; /* the FIFO from which libvirt reads the memory */
     int data, out;
     struct growing_sum *sum;
     uint8_t *chunk;
-    uint64_t at;      /* so much of it was read */
-    struct buf head;  /* libvirt's part of the file, … */
-    size_t head_size; /* … which is complete at this size */
+    uint64_t at;      /* bytes of the file read so far */
+    struct buf head;  /* libvirt's save header, as far as it was read */
+    size_t head_size; /* the full size of that header */
     pthread_t restorer;
     bool begun, replied;
-    atomic_int restored; /* 0: at work; 1: it has; -1: it has failed */
+    atomic_int restored; /* libvirt's restore: 0 running, 1 done, -1 failed */
     char why[512];
 } r = {.data = -1, .out = -1};
 
-/* ---- the note that ties what stands here to its state ---- */
+/* ---- the file that records which saved state the paused QEMU has loaded ---- */
 
 static void note_path(char path[PATH_MAX])
 {
@@ -92,8 +95,8 @@ static void note_text(const struct state *st, int pid, char out[512])
     (void)snprintf(out, 512, "%s %s %d\n", st->tag, sum, pid);
 }
 
-/* Whether the QEMU that the VM has here got all of that state, and has not run. Else says why nothing was
- * received, if that is known. The caller knows that it stands paused. */
+/* Returns true if this host's QEMU process for the VM has loaded all of this state. Otherwise prints why
+ * `receive` failed, if that is known. The caller must check that the VM is paused. */
 static bool receive_took(const struct state *st)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -112,7 +115,7 @@ static bool receive_took(const struct state *st)
     return is;
 }
 
-/* ---- libvirt's part ---- */
+/* ---- feeding libvirt through the pipe ---- */
 
 static void *restore_from_pipe(void *unused)
 {
@@ -126,8 +129,9 @@ static void *restore_from_pipe(void *unused)
 }
 
 /*
- * Whoever opens a pipe to read waits for a writer. This one is open before libvirt is asked, and its end is
- * the pipe's; what an agent that was killed has left is freed by the next one.
+ * Creates the FIFO and opens it before libvirt does, because opening a FIFO for reading blocks until it
+ * has a writer. Closing r.out then signals end of file. First opens and closes any old FIFO, to release a
+ * reader that a killed agent left blocked.
  */
 static int open_pipe(struct err *e)
 {
@@ -179,7 +183,7 @@ static int write_pipe(const uint8_t *data, size_t len, struct err *e)
     return rc;
 }
 
-/* Waits briefly. True: the pipe was opened since the last call. */
+/* Waits briefly, and returns true if the pipe was opened since the last call. */
 static bool was_opened(int watch)
 {
     struct pollfd p = {watch, POLLIN, 0};
@@ -189,9 +193,9 @@ static bool was_opened(int watch)
 }
 
 /*
- * libvirt reads the head each time it opens the file: once before 11.2, twice since. It creates the domain
- * after the last time, and passes the open file on to QEMU. The restoring thread has r.conn to itself,
- * because calls that share a connection can hang (see virt_beside()).
+ * Starts libvirt's restore in a thread, and sends the header each time libvirt opens the pipe: once before
+ * libvirt 11.2, twice since. libvirt then creates the domain and passes the open pipe to QEMU. The thread
+ * has r.conn to itself, because calls that share a connection can hang (see virt_beside()).
  */
 static int begin_restore(struct err *e)
 {
@@ -238,33 +242,34 @@ static int feed(const uint8_t *data, size_t len, struct err *e)
     return rc == RC_OK ? write_pipe(data + n, len - n, e) : rc;
 }
 
-/* A small state fits into the pipe before QEMU reads any of it. */
+/* Waits until QEMU has drained the pipe. A small state fits into the pipe before QEMU reads any of it. */
 static int await_empty_pipe(struct err *e)
 {
     long began = ocf_now_ms();
     int unread = 0, rc = RC_OK;
 
     while (rc == RC_OK && r.restored == 0 && ioctl(r.out, FIONREAD, &unread) == 0 && unread > 0) {
-        ocf_sleep_ms(1); /* the guest is paused meanwhile */
+        ocf_sleep_ms(1); /* short, because the guest is paused */
         rc = stalled(began, e);
     }
     return rc;
 }
 
-/* ---- the file ---- */
+/* ---- reading the growing file ---- */
 
 static int open_data(struct err *e)
 {
     if (r.data < 0) {
         r.data = files_open(f.tmp, O_RDONLY | O_DIRECT | O_CLOEXEC);
     }
-    if (r.data < 0) { /* it has its name already */
+    if (r.data < 0) { /* the source has already renamed it */
         r.data = files_open(f.file, O_RDONLY | O_DIRECT | O_CLOEXEC);
     }
     return r.data >= 0 ? RC_OK : err_set(e, RC_IO, "cannot read '%s': %s", f.tmp, strerror(errno));
 }
 
-/* The next chunk up to there, into the checksum; its length, or a negative code. */
+/* Reads the next chunk, at most up to offset `upto`, and adds it to the checksum. Returns its length, or a
+ * negative error code. */
 static ssize_t take(uint64_t upto, struct err *e)
 {
     uint64_t left = upto - r.at;
@@ -300,7 +305,8 @@ static int compare(const struct growing *g, struct err *e)
                          "source node wrote");
 }
 
-/* Reads and passes on what there is up to there, but for the last chunk of the whole file: *last. */
+/* Reads the file as far as g announces, and passes the data to libvirt. Holds back the last chunk of a
+ * complete file in r.chunk, and stores its length in *last. */
 static int follow(const struct growing *g, ssize_t *last, struct err *e)
 {
     int rc = r.at < g->bytes ? open_data(e) : RC_OK;
@@ -320,7 +326,8 @@ static int follow(const struct growing *g, ssize_t *last, struct err *e)
     return rc == RC_OK && g->bytes > 0 ? compare(g, e) : rc;
 }
 
-/* S7: it is this very state, whole, and the disks are as they were; then QEMU gets the rest. */
+/* Checks that the metadata matches the received state and that the disks are unchanged (S7). Then sends
+ * the last chunk to QEMU, and waits for the restore to finish. */
 static int finish(const struct growing *g, ssize_t last, struct state *st, struct err *e)
 {
     int rc = state_read(f.meta, st, e);
@@ -342,9 +349,9 @@ static int finish(const struct growing *g, ssize_t last, struct state *st, struc
     return rc == RC_OK ? stopped(e) : rc;
 }
 
-/* ---- the action receive ---- */
+/* ---- the action `receive` ---- */
 
-/* The source slows its save until QEMU has started here, which it has once it takes data from the pipe. */
+/* Tells the source that QEMU is reading from the pipe. The source slows its save until it gets this reply. */
 static void reply_if_loading(void)
 {
     if (!r.replied && r.at > r.head_size + PIPE_SIZE) {
@@ -391,8 +398,8 @@ static int receive(struct state *st, struct err *e)
     return rc;
 }
 
-/* What has come is ended. libvirt does so itself where the pipe ends early, but it may have yet to open it.
- */
+/* Discards a partly received VM. libvirt fails the restore when the pipe ends early, but it may not have
+ * opened the pipe yet, so the end of file is signalled repeatedly. */
 static void undo(void)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
@@ -413,7 +420,8 @@ static void undo(void)
     }
 }
 
-/* Or why nothing was, which only `restore` can tell people. */
+/* Records which state was received or, if `why` is set, the failure. Only `restore` can report that
+ * failure to the operator. */
 static int leave_note(const struct state *st, const char *why, struct err *e)
 {
     char path[PATH_MAX], text[512];
@@ -480,7 +488,7 @@ static int prepare_receive(struct action *a)
     return rc;
 }
 
-/* NEEDS_LAUNCHER: without its daemon nobody takes what it receives. */
+/* NEEDS_LAUNCHER: if clusterd exits, nothing would use the received VM. */
 const struct action_row action_receive = {
     .name = "receive",
     .timeout_s = 600,
@@ -493,7 +501,7 @@ const struct action_row action_receive = {
     .run = run_receive,
 };
 
-/* ---- restore ---- */
+/* ---- the action `restore` ---- */
 
 static int refuse(const char *what)
 {
@@ -503,7 +511,7 @@ static int refuse(const char *what)
                     vm.name, f.file, what);
 }
 
-/* It is this VM's, and of the save that is meant. */
+/* Checks that the state belongs to this VM and to the expected save. */
 static int check_owner(const struct state *st, struct err *e)
 {
     if (strcmp(st->uuid, vm.uuid) != 0) {
@@ -517,7 +525,7 @@ static int check_owner(const struct state *st, struct err *e)
     return RC_OK;
 }
 
-/* It is whole, and fits the disks as they are: the cheaper first. */
+/* Checks that the disks are unchanged and that the state file is intact. The cheaper check comes first. */
 static int check(const struct state *st, struct err *e)
 {
     struct hash sum;
@@ -538,8 +546,9 @@ static int check(const struct state *st, struct err *e)
 }
 
 /*
- * C6: `warm`: its memory was read here while it was saved. What stands here is that state, or what never got
- * all of it and never ran: then it is ended, and the file is there.
+ * With the parameter `warm`, returns true if the paused domain holds this state, loaded by `receive` (C6).
+ * Any other domain that is not running was loaded incompletely and never ran. It is destroyed and *found
+ * is set to 0, so that the VM is restored from the file.
  */
 static bool has_received(virDomainPtr dom, const struct state *st, int *found)
 {
@@ -566,7 +575,7 @@ static int absent(virConnectPtr conn, const struct state *st, bool *received)
         *received = has_received(dom, st, &found);
         (void)virDomainFree(dom);
     } else if (found == 0 && ocf_bool("warm") && st != NULL) {
-        (void)receive_took(st); /* says why not */
+        (void)receive_took(st); /* prints why `receive` failed */
     }
     if (found < 0) {
         return vm_fail("query libvirt for");
@@ -574,7 +583,7 @@ static int absent(virConnectPtr conn, const struct state *st, bool *received)
     if (*received) {
         return OCF_SUCCESS;
     }
-    tpm_end(vm.uuid); /* that of a launch that was given up */
+    tpm_end(vm.uuid); /* left over from an aborted start */
     if (found > 0 || qemu_find(vm.uuid) != 0) {
         return ocf_fail(OCF_ERR_GENERIC,
                         "cannot restore VM '%s': it already exists on this host; stop it first", vm.name);
@@ -582,7 +591,8 @@ static int absent(virConnectPtr conn, const struct state *st, bool *received)
     return OCF_SUCCESS;
 }
 
-/* S8: QEMU itself would not refuse a second one of a VM that was restored and is paused elsewhere. */
+/* Fails if another QEMU has one of the disks open for writing. QEMU itself would allow a second restore of
+ * a VM that is restored and paused elsewhere (S8). */
 static int nobody_writes(const struct state *st)
 {
     for (size_t i = 0; i < st->n_disks; i++) {
@@ -594,8 +604,8 @@ static int nobody_writes(const struct state *st)
 }
 
 /*
- * S8: QEMU 10 locks the images of a restored VM only when the VM resumes, which for a suspended VM may be
- * days later. If this fails, resuming tries again and reports the error.
+ * Makes QEMU lock the images now (S8). QEMU 10 locks the images of a restored VM only when the VM resumes,
+ * which for a suspended VM may be days later. If this fails, resuming tries again and reports the error.
  */
 static void lock_images(virConnectPtr conn, const struct state *st)
 {
@@ -613,8 +623,8 @@ static void lock_images(virConnectPtr conn, const struct state *st)
     }
 }
 
-/* H1: what the state names is another site's, so the VM begins with its definition here. But libvirt insists
- * on the very words that the CPU had. */
+/* Copies the saved state's <cpu> element into the VM's definition. A state from another site names that
+ * site's files, so the local definition is used (H1). But libvirt requires exactly the saved <cpu>. */
 static int begin_with_cpu(const char *saved)
 {
     xmlNode *root = xmlDocGetRootElement(vm.domain.tree), *old = xml_child(root, "cpu", true), *cpu;
@@ -633,8 +643,8 @@ static int begin_with_cpu(const char *saved)
     return rc == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
-/* Its disks have moved since the save: the domain in the state gets their names. *xml is the caller's; NULL:
- * it has them. */
+/* Builds the domain XML for the restore if the disks have moved since the save. The caller frees *xml,
+ * which is NULL if the saved XML needs no change. */
 static int renamed(virConnectPtr conn, const struct state *st, char **xml)
 {
     struct err e = ERR_INIT;
@@ -658,7 +668,7 @@ static int renamed(virConnectPtr conn, const struct state *st, char **xml)
     return *xml != NULL ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &e);
 }
 
-/* Paused: it is resumed only once "consumed" is committed (C6). */
+/* Restores the VM paused. It is resumed only after the journal records the saved state as consumed (C6). */
 static int restore_file(virConnectPtr conn, const struct state *st)
 {
     char *xml;
@@ -704,7 +714,7 @@ static int restore_in(virConnectPtr conn, const struct state *st, long checksum_
     return OCF_SUCCESS;
 }
 
-/* H1: it begins with its definition, as at a start, and with the memory that has come. */
+/* Prepares the local definition as for a normal start, for a saved state that came from another site (H1). */
 static int begin_here(void)
 {
     int rc = vm_check_needs();

@@ -32,7 +32,8 @@ static struct offer *find(const char *from)
     return NULL;
 }
 
-/* Only the first reason is reported, because it may cause the others. */
+/* Reports why a kept file is not reused. Only the first reason is reported, because it may cause the
+ * others. */
 static void decline(const struct origin *kept, const char *obstacle, const char *detail)
 {
     static bool reported;
@@ -44,7 +45,8 @@ static void decline(const struct origin *kept, const char *obstacle, const char 
     reported = true;
 }
 
-/* A stopped VM holds no lock, so only the cluster knows that it uses the file. */
+/* Returns true if the cluster lists the kept file as in use, or if that list is unavailable. File locks
+ * would not reveal a stopped VM. */
 static bool is_named(const struct origin *kept)
 {
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
@@ -98,7 +100,7 @@ void reuse_withdraw(const char *from, const char *reason)
     }
 }
 
-/* All or none, because the kept files may be each other's backing files. */
+/* Reuses all kept files or none, because they may be each other's backing files. */
 void reuse_confirm(void)
 {
     static struct base_image bases[OFFERS_MAX];
@@ -126,7 +128,8 @@ uint64_t reuse_bytes(const char *from)
     return o != NULL ? copy_data_size(&o->kept.st) : 0;
 }
 
-/* Returns a descriptor, or -1. An earlier copy may have taken hours, so the file is checked again. */
+/* Locks the kept file and renames it to `to`. Returns its descriptor, or -1. The file is checked again,
+ * because an earlier copy may have taken hours. */
 static int take(const struct offer *o, const char *to)
 {
     const char *path = o->kept.path;
@@ -144,7 +147,7 @@ static int take(const struct offer *o, const char *to)
         return fd;
     }
     decline(&o->kept, "is in use, or cannot be renamed", "");
-    n_offers = 0; /* this file stays, and the other kept files may be its backing files */
+    n_offers = 0; /* the other kept files may be its backing files */
     if (fd >= 0) {
         (void)close(fd);
     }

@@ -1,8 +1,9 @@
 /*
- * reuse.h - a move back to the old volume overwrites the file that --keep has left there (common/origin.h).
+ * reuse.h - when a disk moves back to its old volume, updates the file that --keep left there
+ * (common/origin.h) instead of copying everything.
  *
- * D3: the kept file gets the copy's new name first, and only if it could also be deleted. If it cannot be
- * reused, the action's exit reason says why.
+ * The kept file is first renamed to the copy's new name, and only if it could also be deleted (D3). If it
+ * cannot be reused, the action's exit reason says why.
  */
 #ifndef CLUSTERD_AGENTS_REUSE_H
 #define CLUSTERD_AGENTS_REUSE_H
@@ -12,18 +13,22 @@
 
 #include "common/err.h"
 
-/* Considers the kept file of an image that will be copied. False if it has no usable one. */
+/* Registers the kept file of the image `from` as a candidate for reuse. Returns false if there is no
+ * usable kept file. */
 bool reuse_offer(const char *from, const char *to);
 void reuse_withdraw(const char *from, const char *reason);
-/* After all offers, and before reuse_create(): withdraws them if another image needs a kept file. */
+/* Drops all candidates if another image uses one as its backing file. Call this after all reuse_offer()
+ * calls and before reuse_create(). */
 void reuse_confirm(void);
-/* The space that the copy of this image does not need, because its kept file has it already. */
+/* Returns the space that the copy of this image saves by reusing its kept file. */
 uint64_t reuse_bytes(const char *from);
-/* Creates `to` from the kept file, or else empty. Returns its descriptor, or a negative code. */
+/* Creates `to` by renaming the kept file, or else as an empty file. Returns its descriptor, or a negative
+ * error code. */
 int reuse_create(const char *from, const char *to, bool *reused, struct err *e);
-/* With the parameter `keep`: records `from`, which nobody writes any more, as the kept file of `to`. */
+/* If the parameter `keep` is set, records `from` as the kept file of `to`. Nothing may write to `from` any
+ * more. */
 void reuse_remember(const char *from, const char *to);
-/* Deletes the record of an image. */
+/* Deletes the record of the image's kept file. */
 void reuse_forget(const char *image);
 
 #endif

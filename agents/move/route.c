@@ -17,15 +17,13 @@
 #include "vm/vm.h"
 
 #define ROUTES_MAX 8
-#define ROUTE_MS   15000L
+#define ROUTE_MS   15000L /* a booting or swapping host is slow; the VM's lock is held meanwhile */
 #define ANSWER_MS  2000
-#define ANY_PORT   16514 /* libvirt's for TLS. That nobody listens there is an answer, too */
+#define ANY_PORT   16514 /* libvirt's TLS port; a refusal also counts as an answer */
 
 /* ---- libvirt: TLS to an IP address, so that no name has to resolve, or SSH ---- */
 
-/* A host that boots, or swaps, may need seconds to answer; the VM's lock is held for as long. */
-
-/* Adds the routes by TLS. */
+/* Adds a TLS route for each IP address in the comma-separated list. Returns their number. */
 static unsigned list_tls(const char *addresses, struct route *routes, unsigned max)
 {
     unsigned n = 0;
@@ -40,7 +38,7 @@ static unsigned list_tls(const char *addresses, struct route *routes, unsigned m
         at += len;
         v6 = inet_pton(AF_INET6, one, bytes) == 1;
         if (v6 ||
-            inet_pton(AF_INET, one, bytes) == 1) { /* corosync takes names, too; certificates have none */
+            inet_pton(AF_INET, one, bytes) == 1) { /* corosync allows host names; certificates lack them */
             struct route *w = &routes[n++];
 
             (void)snprintf(w->uri, sizeof w->uri, v6 ? "qemu+tls://[%s]/system" : "qemu+tls://%s/system",
@@ -52,7 +50,8 @@ static unsigned list_tls(const char *addresses, struct route *routes, unsigned m
     return n;
 }
 
-/* libvirt tells its log alone what is wrong with a certificate; the other end just hangs up. */
+/* Replaces a vague TLS error with its likely cause. libvirt only logs what is wrong with a certificate,
+ * and then closes the connection. */
 static const char *plain(const char *why)
 {
     return strstr(why, "verify peer's certificate") != NULL || strstr(why, "TLS confirmation") != NULL
@@ -60,7 +59,7 @@ static const char *plain(const char *why)
                : why;
 }
 
-/* All that may be tried, the best first. 0: there is none, and err says why. */
+/* Lists the allowed routes, best first, and returns their number. If that is 0, err has the reason. */
 static unsigned list_routes(enum channel channel, const char *addresses, const char *uri,
                             struct route routes[ROUTES_MAX], struct err *err)
 {
@@ -126,7 +125,7 @@ static int print_route(struct action *a)
     enum virt_state state;
     struct route route;
 
-    (void)snprintf(vm.uuid, sizeof vm.uuid, "00000000-0000-0000-0000-000000000000"); /* no VM has it */
+    (void)snprintf(vm.uuid, sizeof vm.uuid, "00000000-0000-0000-0000-000000000000"); /* matches no VM */
     if (reach(CHANNEL_AUTO, ocf_get("node_addresses"), ocf_get("hypervisor"), ocf_left_ms(), &route, &state,
               &a->error) != RC_OK) {
         return RC_UNREACHABLE;
@@ -135,7 +134,7 @@ static int print_route(struct action *a)
     return OCF_SUCCESS;
 }
 
-/* It needs no child: reach() bounds its own calls. */
+/* This action needs no child process, because reach() sets its own timeouts. */
 const struct action_row action_reach = {
     .name = "reach",
     .timeout_s = 30,
@@ -146,7 +145,7 @@ const struct action_row action_reach = {
 
 /* ---- migration networks ---- */
 
-/* "NAME=ADDRESS/MIB" */
+/* Parses one network, "NAME=ADDRESS/MIB". */
 static bool read_one(const char *text, size_t len, struct lane *out)
 {
     char word[160], *address, *mib;
@@ -177,9 +176,9 @@ void lanes_read(struct lanes *l, const char *text)
     memcpy(l->assigned, l->lane[0].name, sizeof l->assigned);
 }
 
-/* ---- who answers ---- */
+/* ---- probing the networks ---- */
 
-/* A connection that is being made; -1: it cannot be. */
+/* Starts a non-blocking connection to the node on this network. Returns the socket, or -1. */
 static int call(const struct lane *lane)
 {
     bool six = strchr(lane->address, ':') != NULL;
@@ -206,7 +205,7 @@ static bool has_answered(int fd)
     return getsockopt(fd, SOL_SOCKET, SO_ERROR, &e, &size) == 0 && (e == 0 || e == ECONNREFUSED);
 }
 
-/* Waits until the first one has answered, or all have, or the time is over. */
+/* Waits until the preferred network answers, all probes finish, or ANSWER_MS has passed. */
 static void await(const struct lanes *l, struct pollfd *p, bool *answers)
 {
     long until = ocf_now_ms() + ANSWER_MS;
@@ -244,7 +243,7 @@ void lanes_try(struct lanes *l)
     unsigned n = 0;
 
     if (l->n < 2) {
-        return; /* there is no choice */
+        return; /* nothing to choose from */
     }
     for (unsigned i = 0; i + 1 < l->n; i++) {
         p[i] = (struct pollfd){.fd = call(&l->lane[i]), .events = POLLOUT};
@@ -268,7 +267,7 @@ void lanes_try(struct lanes *l)
     }
 }
 
-/* ---- taking one ---- */
+/* ---- selecting a network ---- */
 
 const struct lane *lanes_now(const struct lanes *l)
 {

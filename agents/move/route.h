@@ -1,6 +1,6 @@
 /*
- * route.h - how this host reaches another node: the URI of its libvirt, and the migration networks, which are
- * tried in turn until one carries the memory.
+ * route.h - how this host reaches another node: the URI of its libvirt, and the migration networks, which
+ * are tried in turn until one works.
  */
 #ifndef CLUSTERD_AGENTS_ROUTE_H
 #define CLUSTERD_AGENTS_ROUTE_H
@@ -12,50 +12,56 @@
 #include "move/transport.h"
 
 /*
- * The route to the node that has these `addresses` (with commas; "": not known): TLS to one of them where
- * both hosts have a certificate, else `uri`; only such as the channel allows. It is tried, within ms, by
- * asking for this process's VM: *state. RC_OK; RC_REFUSED: this host cannot go that way; or RC_UNREACHABLE
- * and err has each route with its reason.
+ * Finds a working route to a node's libvirt within ms. addresses is the node's comma-separated IP
+ * addresses, or "". Tries TLS to each address if this host has a certificate, and then `uri`, as far as
+ * the channel allows. A route is tested by querying the state of this agent's VM, which is stored in
+ * *state.
+ *
+ * Returns RC_OK, RC_REFUSED if the channel allows no route, or RC_UNREACHABLE with each route's error in
+ * err.
  */
 int reach(enum channel channel, const char *addresses, const char *uri, long ms, struct route *route,
           enum virt_state *state, struct err *err);
 
 /* ---- migration networks ---- */
 
-#define LANES_MAX 33 /* the networks that the cluster may have, and corosync's */
+#define LANES_MAX 33 /* the most migration networks, plus corosync's */
 
 struct lane {
-    char name[64];     /* of the network; empty: the route by which libvirt is reached */
-    char address[46];  /* of the other node there */
-    unsigned long mib; /* a second, at most; 0: as fast as it goes */
+    char name[64];     /* network name; "": the route used to reach libvirt */
+    char address[46];  /* the other node's address on this network */
+    unsigned long mib; /* bandwidth limit in MiB/s; 0: unlimited */
 };
 
 struct lanes {
-    struct lane lane[LANES_MAX]; /* the best first */
-    unsigned n, at;              /* at: the one that is tried now */
+    struct lane lane[LANES_MAX]; /* in order of preference */
+    unsigned n, at;              /* at: index of the network in use */
     char assigned[64];           /* the network that clusterd named first */
-    unsigned changes;            /* how often lanes_replace() was called */
-    char passed[300];            /* why others were not taken, or did not carry it; empty: there were none */
+    unsigned changes;            /* number of lanes_replace() calls */
+    char passed[300];            /* why earlier networks were skipped or failed, or "" */
 };
 
-/* "NAME=ADDRESS/MIB NAME=ADDRESS/MIB"; whatever it says, the route by which libvirt is reached is the last.
- */
+/* Parses a list of networks, "NAME=ADDRESS/MIB NAME=ADDRESS/MIB". The route used to reach libvirt is
+ * always appended as the last entry. */
 void lanes_read(struct lanes *l, const char *text);
-/* Those where the other node does not answer at once come after those where it does. */
+/* Probes the networks, and moves those on which the other node does not answer promptly behind those on
+ * which it does. */
 void lanes_try(struct lanes *l);
 const struct lane *lanes_now(const struct lanes *l);
-/* Where the memory is sent, as a URI; false: not by one of the networks. */
+/* Builds the URI for the memory on the current network. Returns false if the current entry is libvirt's
+ * own route. */
 bool lanes_uri(const struct lanes *l, char *out, size_t size);
-/* QEMU looks for the address that it calls in the other host's certificate. That has the one by which libvirt
- * was reached, and may lack this. Adds it to a migration's parameters, where that matters: 0, or -1. */
+/* Adds the TLS destination name to a migration's parameters, if needed. QEMU checks the address that it
+ * connects to against the peer's certificate, which has the address used for libvirt but may lack this
+ * network's. Returns 0 or -1. */
 int lanes_put_host(const struct lanes *l, const struct route *route, virTypedParameterPtr *params, int *n,
                    int *max);
-bool lanes_are_left(const struct lanes *l); /* behind the one that is tried now */
-/* This one has not carried it, for that reason. False: there is no other. */
+bool lanes_are_left(const struct lanes *l); /* true if untried networks remain */
+/* Records why the current network failed, and advances to the next one. Returns false if none is left. */
 bool lanes_next(struct lanes *l, const char *why);
-/* Takes clusterd's new list. */
+/* Replaces the networks with a new list from clusterd. */
 void lanes_replace(struct lanes *l, const struct lanes *told);
-/* Prints which one has carried it, where that is not the first. */
+/* Prints the network that was used and why others were skipped, unless the first choice was used. */
 void lanes_say(const struct lanes *l);
 
 #endif

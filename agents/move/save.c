@@ -1,4 +1,7 @@
-/* save.c - the first half of a quick migration (C6, S7); restore.c has the other one. */
+/*
+ * save.c - the source's side of a quick migration (C6, S7): saves a VM's memory to a file. restore.c is
+ * the target's side.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -33,7 +36,7 @@
 #include "move/save_files.h"
 #include "move/warm.h"
 
-#define ABORTED_MS  200 /* libvirt goes back to what was before */
+#define ABORTED_MS  200 /* time for libvirt to roll back an aborted save */
 #define CALL_OFF_MS 5000
 #define LOOK_MS     10
 
@@ -44,10 +47,10 @@ static struct save_files files;
 static struct {
     virConnectPtr conn; /* not_saved() may replace it */
     virDomainPtr dom;
-    struct domain live; /* its XML as it runs: with the images below each disk */
+    struct domain live; /* the live XML, including the backing chains */
     struct state state;
     struct warm warm;
-    bool followed; /* the target reads its memory meanwhile */
+    bool followed; /* the target reads the memory during the save */
     long save_ms, fsync_ms, checksum_ms;
     char why[512];
     bool stored;        /* store_state() has run */
@@ -55,7 +58,7 @@ static struct {
     struct err error;
 } s;
 
-/* The memory is sent to another site while the guest runs (precopy.h). */
+/* Returns true if the memory is sent to another site while the guest runs (precopy.h). */
 static bool is_precopy(void)
 {
     return ocf_bool("warm") && *ocf_get("last_cycle") != '\0';
@@ -80,11 +83,11 @@ static void tell_target(bool whole)
     s.followed = false;
 }
 
-/* Nothing was lost: libvirt let the VM go on, or we do. */
+/* Reports a failed save after which no restore is needed, normally because the VM was resumed. */
 static int fail_running(enum job_end end, enum virt_state state)
 {
     if (state == VIRT_RUNNING || state == VIRT_PAUSED) {
-        (void)unlink(files.tmp); /* else it may be all that is left of its memory */
+        (void)unlink(files.tmp); /* in other states it may be the only copy of the memory */
     }
     tell_target(false);
     return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': %s; its state on this host is now %s", vm.name,
@@ -94,7 +97,8 @@ static int fail_running(enum job_end end, enum virt_state state)
                     virt_state_word(state));
 }
 
-/* By the connection that is open now; the save may have begun with an earlier one. */
+/* Resumes the VM, unless an operator paused it during a pre-copy. Looks the VM up again, because the
+ * connection may have been replaced. */
 static bool resume(void)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
@@ -103,7 +107,7 @@ static bool resume(void)
            virDomainResume(dom) == 0;
 }
 
-/* The VM runs again, so a later pause is not ours (W5). */
+/* Clears the mark that the cluster paused the VM, so that a later pause is not taken for ours (W5). */
 static void forget_halt(void)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
@@ -113,7 +117,8 @@ static void forget_halt(void)
     }
 }
 
-/* S7: what runs on has no saved state, whenever its host dies. */
+/* Deletes the .meta file durably, because a VM that keeps running must not have a valid saved state, even
+ * after a host crash (S7). */
 static bool take_name_away(void)
 {
     struct err e = ERR_INIT;
@@ -123,10 +128,11 @@ static bool take_name_away(void)
 }
 
 /*
- * QEMU has ended and something after it went wrong: the VM comes back from the file that it has just written,
- * here, under the same lock and claim. This is the one restore of that state; the file is gone afterwards. It
- * runs on only if nobody has cancelled the save: that may have been the end of its node's quorum (S2). Else
- * it stands paused, and the cluster resumes it by its own decision.
+ * Handles a failure after QEMU has exited: restores the VM on this host from the file just written, under
+ * the same lock and claim. The file is then deleted, so the state is restored only once.
+ *
+ * The VM is resumed only if the save was not cancelled, because the node may have lost quorum (S2).
+ * Otherwise the VM stays paused until the cluster decides to resume it.
  */
 static int fail_ended(const struct err *e, const char *file)
 {
@@ -158,7 +164,7 @@ static int not_cancelled(struct err *e)
     return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled or timed out") : RC_OK;
 }
 
-/* Everything about the saved file that can be known before it gets its name. */
+/* Syncs and checksums the temporary file, waits for QEMU to exit, and records the disks' fingerprints. */
 static int harden(struct err *e)
 {
     long t = ocf_now_ms();
@@ -166,7 +172,7 @@ static int harden(struct err *e)
 
     s.fsync_ms = ocf_now_ms() - t;
     t = ocf_now_ms();
-    if (s.warm.summed) { /* while it was written */
+    if (s.warm.summed) { /* computed while the file was written */
         s.state.bytes = s.warm.bytes;
         s.state.checksum = s.warm.sum;
     } else if (rc == RC_OK) {
@@ -195,8 +201,9 @@ static int write_meta(struct err *e)
 }
 
 /*
- * First the state gets its name, then the meta file; files_replace() syncs the folder, and with it both
- * names. A crash in between leaves a pair that does not fit, which restore refuses.
+ * Renames the state file to its final name, then writes the .meta file. files_replace() syncs the
+ * directory, which makes both names durable. A crash in between leaves a mismatched pair, which `restore`
+ * refuses.
  */
 static void store_state(void)
 {
@@ -213,7 +220,8 @@ static void store_state(void)
         return;
     }
     s.failed = files.file;
-    /* The storage may have stalled for long: who was to hear of this state may be gone since (S7). */
+    /* Check for cancellation last: the storage may have stalled so long that clusterd no longer waits for
+     * this state (S7). */
     if (write_meta(&s.error) != RC_OK || not_cancelled(&s.error) != RC_OK) {
         return;
     }
@@ -222,7 +230,7 @@ static void store_state(void)
     s.fsync_ms += ocf_now_ms() - t;
 }
 
-/* libvirt has finished with the VM. */
+/* Stores the state and reports the result, after libvirt has finished with the VM. */
 static int publish(void)
 {
     char still[40];
@@ -240,8 +248,9 @@ static int publish(void)
 }
 
 /*
- * libvirt has reported no success. It may have gone on without us, though (vm_state_afterwards()): the VM is
- * saved then, and has not run since (S7), if that is the last that its log says.
+ * Handles a save for which libvirt did not report success. libvirt may have completed it anyway (see
+ * vm_state_afterwards()). If the QEMU log ends with the save, the VM has not run since, and the state is
+ * valid (S7).
  */
 static int not_saved(enum job_end end, time_t since)
 {
@@ -264,15 +273,15 @@ static int not_saved(enum job_end end, time_t since)
     (void)virConnectClose(s.conn);
     s.conn = conn;
     defined = virDomainLookupByUUIDString(conn, vm.uuid);
-    if (defined != NULL) { /* S1: the temporary definition of a warm save */
+    if (defined != NULL) { /* remove a warm save's temporary definition (S1) */
         (void)vm_adopt(defined);
     }
     return publish();
 }
 
-/* ---- a save whose agent was killed, with all its processes ---- */
+/* ---- recovering a save whose agent and child processes were killed ---- */
 
-/* It has told of its save, and the tag is of this very job. */
+/* Returns true if an earlier run of this job created the progress file. */
 static bool was_begun(void)
 {
     struct growing g;
@@ -280,7 +289,7 @@ static bool was_begun(void)
     return growing_ask(files.told, &g, NULL) == RC_OK && strcmp(g.tag, files.tag) == 0;
 }
 
-/* Its state has its name already. */
+/* Returns true if an earlier run of this job already wrote the .meta file. */
 static bool was_published(void)
 {
     return state_read(files.meta, &s.state, NULL) == RC_OK && strcmp(s.state.tag, files.tag) == 0 &&
@@ -295,14 +304,15 @@ static bool was_completed(void)
                         : ending_was(s.live.name, "from snapshot", 0) || ending_was(s.live.name, "saved", 0);
 }
 
-/* libvirt marks a file that is not whole, and does not read it then; and it notes how a QEMU has ended. */
+/* Reads the domain XML from the saved file, and checks that the save completed. libvirt refuses to read an
+ * incomplete file, and logs why QEMU exited. */
 static int read_saved_xml(struct err *e)
 {
     AUTO_FREE char *xml = NULL;
     int rc;
 
     if (access(files.tmp, F_OK) < 0) {
-        (void)rename(files.file, files.tmp); /* it was about to get its name */
+        (void)rename(files.file, files.tmp); /* renamed, but the .meta file is missing */
     }
     xml = virDomainSaveImageGetXMLDesc(s.conn, files.tmp, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE);
     if (xml == NULL) {
@@ -319,7 +329,7 @@ static int take_up_ended(void)
 {
     struct err e = ERR_INIT;
 
-    if (was_published()) { /* the target may have all of it, so this cannot be called off any more */
+    if (was_published()) { /* too late to abort: the target may have all of it */
         tell_target(true);
         ocf_say("saved: an earlier attempt had already saved the VM before the agent was killed");
         return OCF_SUCCESS;
@@ -330,11 +340,11 @@ static int take_up_ended(void)
                         "cannot save VM '%s': the agent was killed and left an incomplete saved state: %s",
                         vm.name, e.msg);
     }
-    s.state.was_running = ocf_bool("warm"); /* else the cluster knows it, and lets it go on */
+    s.state.was_running = ocf_bool("warm"); /* otherwise the cluster knows, and resumes the VM */
     return publish();
 }
 
-/* Called off, or done: what libvirt was asked for is over. */
+/* Aborts libvirt's job, if it is still running, and waits for it to end. */
 static void end_job(virDomainPtr dom)
 {
     long until = ocf_now_ms() + ocf_left_ms() / 2;
@@ -349,7 +359,7 @@ static void end_job(virDomainPtr dom)
     }
 }
 
-/* The VM is there: it goes on, and nothing is left of the save. */
+/* Recovers when the VM still exists: deletes the save's files, and resumes the VM after a warm save. */
 static int take_up_running(enum virt_state state)
 {
     bool runs =
@@ -366,14 +376,15 @@ static int take_up_running(enum virt_state state)
                     vm.name, runs ? "running, as before" : virt_state_word(state));
 }
 
-/* libvirt has gone on with the save. A guest that still runs simply goes on; else what was saved counts. */
+/* Recovers a save that libvirt continued after the agent was killed. If the VM still exists, the save is
+ * abandoned. Otherwise the saved state is published. */
 static int take_up(void)
 {
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(s.conn, vm.uuid);
     enum virt_state state = VIRT_ABSENT;
 
     s.followed = ocf_bool("warm");
-    if (dom != NULL) { /* also a definition that was to go (S1) */
+    if (dom != NULL) { /* may be only the temporary definition (S1) */
         end_job(dom);
         state = vm_state_afterwards();
         (void)vm_adopt(dom);
@@ -388,7 +399,7 @@ static int take_up(void)
                           vm.name, virt_state_word(state));
 }
 
-/* ---- save, from its beginning ---- */
+/* ---- running a new save ---- */
 
 static unsigned long long memory(void)
 {
@@ -398,8 +409,8 @@ static unsigned long long memory(void)
     return used != 0 ? used : virDomainGetMaxMemory(s.dom) * 1024ull;
 }
 
-/* A save that fills its volume would pause every VM that writes there. What cannot be known refuses nothing.
- */
+/* Checks the free space, because a full volume pauses every VM that writes to it. Returns true if the free
+ * space is unknown. */
 static bool has_room(unsigned long long need, unsigned long long *room)
 {
     char folder[PATH_MAX];
@@ -422,7 +433,7 @@ static int check_room(void)
                           files.file, size_text(room).text, size_text(VOLUME_RESERVE).text);
 }
 
-/* Then the file may have the only copy of the memory. */
+/* Returns true if QEMU may have exited, in which case the file may hold the only copy of the memory. */
 static bool may_have_exited(void)
 {
     enum virt_state state = virt_state(s.dom);
@@ -431,7 +442,8 @@ static bool may_have_exited(void)
 }
 
 /*
- * The memory is written while the guest runs. False: it has to be done as ever, and the VM is as it was.
+ * Saves the memory while the guest runs. Returns false if the caller must fall back to an ordinary (cold)
+ * save; the VM is then unchanged.
  */
 static bool save_warm(enum job_end *end)
 {
@@ -440,7 +452,7 @@ static bool save_warm(enum job_end *end)
     int rc = warm_check(&s.live, &e);
 
     s.warm = (struct warm){.file = files.tmp, .most = used + used / 2, .saved = store_state};
-    s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* the rest is for the other way */
+    s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* leaves time for a cold save */
     if (rc == RC_OK && !has_room(s.warm.most, &room)) {
         rc = err_set(&e, RC_REFUSED,
                      "the VM must be paused while its memory is saved, because the volume has too little "
@@ -461,11 +473,11 @@ static bool save_warm(enum job_end *end)
     return false;
 }
 
-/* S7: what runs has no saved state. Whoever comes after an agent that was killed knows then whose the files
- * are. */
+/* Deletes old state files, because a running VM has no saved state (S7). Creates the progress file with
+ * this job's tag, so that a retry after a killed agent can identify the files. */
 static void begin_files(void)
 {
-    (void)unlink(files.tmp); /* left by a save whose host died */
+    (void)unlink(files.tmp); /* left over from a host crash */
     (void)unlink(files.file);
     (void)unlink(files.meta);
     warm_tell(files.told, GROWING_ON, NULL);
@@ -477,14 +489,14 @@ static int flush_disks(struct err *e)
     return last_cycle_flush(ocf_get("last_cycle"), files.tag, e);
 }
 
-/* RC_OK: QEMU has exited, and files.tmp has the VM's memory. */
+/* Runs a pre-copy save. On RC_OK, QEMU has exited and files.tmp holds the VM's memory. */
 static int run_precopy(struct precopy *p, struct err *e)
 {
     const char *folder = ocf_get("last_cycle");
     int rc = precopy_announce(p, e);
 
     rc = rc == RC_OK ? last_cycle_catch_up(folder, ocf_now_ms() + ocf_left_ms() / 3, e) : rc;
-    rc = rc == RC_OK ? last_cycle_mark(folder, "0", e) : rc; /* H1: only QEMU's own pause is final */
+    rc = rc == RC_OK ? last_cycle_mark(folder, "0", e) : rc; /* only QEMU's own pause is final (H1) */
     rc = rc == RC_OK ? precopy_run(p, e) : rc;
     if (rc != RC_OK) {
         return rc;
@@ -542,7 +554,7 @@ static int save_domain(void)
                         vm.name);
     }
     s.state.was_running = state == VIRT_RUNNING;
-    /* A disk whose changes could not be told later is found before the VM stops. */
+    /* Fingerprint the disks now, so that an unsuitable disk is found before the VM stops. */
     if (vm_parse_live(s.dom, &s.live, &e) != RC_OK || state_look_at_disks(&s.live, &s.state, &e) != RC_OK ||
         snapshots_keep(s.dom, &e) != RC_OK) {
         err_wrap(&e, "cannot save VM '%s'", vm.name);
@@ -570,7 +582,7 @@ static int save_domain(void)
     return end == JOB_DONE ? publish() : not_saved(end, since);
 }
 
-/* Only the target of a warm save reads the progress file after a failure. */
+/* Deletes the progress file after a failure, unless the target of a warm save still needs to read it. */
 static void drop_progress_file(void)
 {
     if (!ocf_bool("warm") || is_precopy()) {
@@ -586,7 +598,7 @@ static int save_or_take_up(struct action *a)
     if (a->dom == NULL) {
         return action_unmet(a, UNMET_RUNNING);
     }
-    if (ocf_bool("again")) { /* C2 */
+    if (ocf_bool("again")) { /* a job starts at most once (C2) */
         return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': the agent was killed before the save started",
                         vm.name);
     }
@@ -625,8 +637,8 @@ static int unmet_save(struct action *a, enum action_unmet what)
 }
 
 /*
- * libvirt goes on with what it was asked for when the one who asked is killed, and the VM would end with its
- * memory in a file that nobody knows (S7). So that is called off, and the VM runs on.
+ * Aborts libvirt's save, so that the VM keeps running. libvirt continues a save after its caller is
+ * killed, and the VM would stop with its memory in a file that the cluster does not know of (S7).
  */
 static int call_off(void)
 {
@@ -663,8 +675,8 @@ static int prepare_save(struct action *a)
     return save_files_find(&files);
 }
 
-/* S7, NEEDS_LAUNCHER: a state whose end nobody hears of would never be restored: without its daemon the save
- * is cancelled, and the VM goes on. */
+/* NEEDS_LAUNCHER: if clusterd exits, the save is cancelled and the VM keeps running, because an unreported
+ * state would never be restored (S7). */
 const struct action_row action_save = {
     .name = "save",
     .timeout_s = 600,

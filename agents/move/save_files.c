@@ -27,6 +27,6 @@ int save_files_find(struct save_files *f)
                         "invalid parameter 'state_file' ('%.100s'): expected an absolute path",
                         ocf_get("state_file"));
     }
-    files_look_anew(f->file); /* libvirt opens it by its name */
+    files_look_anew(f->file); /* refresh NFS's cache before libvirt opens it */
     return OCF_SUCCESS;
 }

@@ -1,6 +1,6 @@
 /*
- * save_files.h - the files of one save: the memory, what ties it to its VM and disks (state.h), and how far
- * it is (growing.h).
+ * save_files.h - the paths of one save's files: the memory, its metadata (state.h) and its progress
+ * (growing.h).
  */
 #ifndef CLUSTERD_AGENTS_SAVE_FILES_H
 #define CLUSTERD_AGENTS_SAVE_FILES_H
@@ -11,13 +11,13 @@
 #include "disk/state.h"
 
 struct save_files {
-    const char *tag; /* of the save */
+    const char *tag; /* identifies the save */
     char file[PATH_MAX], meta[PATH_MAX];
-    char tmp[PATH_MAX]; /* the memory, as long as it has no name */
+    char tmp[PATH_MAX]; /* the memory file until it is complete */
     char told[PATH_MAX];
 };
 
-/* From the parameters state_file and tag. OCF_SUCCESS, or fails. */
+/* Fills f from the parameters `state_file` and `tag`. Returns an OCF code. */
 int save_files_find(struct save_files *f);
 
 #endif

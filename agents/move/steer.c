@@ -18,18 +18,19 @@
 #include "move/converge.h"
 #include "move/transport.h"
 
-#define ANY_MIB             (INT64_MAX >> 20) /* libvirt's own word for it */
+#define ANY_MIB             (INT64_MAX >> 20) /* libvirt's value for unlimited */
 #define MIB                 (1024ull * 1024)
 #define NETWORK_CHANGES_MAX 3    /* a link may flap */
-#define SHORT_MS            1000 /* a migration that takes no longer needs no steering */
+#define SHORT_MS            1000 /* shorter migrations need no steering */
 #define STOP_TOLD_MAX_MS    1000000
-#define RATE_MS             10000 /* after that the first pass tells how long it takes */
+#define RATE_MS             10000 /* time to measure the rate in the first pass */
 #define RETRY_MS            1000
 #define ASK_MS              10000
 
 /* ---- the bandwidth limit ---- */
 
-/* False: it has just ended, say. */
+/* Sets the bandwidth limit in MiB/s (0: unlimited). Returns false if libvirt refuses, for example because
+ * the migration has just ended. */
 static bool set_speed(virDomainPtr dom, unsigned long mib)
 {
     unsigned long most = mib != 0 ? mib : (unsigned long)ANY_MIB;
@@ -41,7 +42,8 @@ static bool set_speed(virDomainPtr dom, unsigned long mib)
     return true;
 }
 
-/* False: clusterd has told nothing since the migration began. */
+/* Reads clusterd's latest list of networks. Returns false if clusterd has sent none since the migration
+ * began. */
 static bool read_told(struct lanes *told)
 {
     AUTO_CLOSE int fd = open(ocf_get("told"), O_RDONLY | O_CLOEXEC);
@@ -63,7 +65,7 @@ static const struct lane *find_lane(const struct lanes *l, const char *name)
     return NULL;
 }
 
-/* The latest limit for the network that is in use. */
+/* Returns the latest bandwidth limit for the network in use. */
 static unsigned long read_limit(const struct lanes *l)
 {
     struct lanes told;
@@ -72,8 +74,9 @@ static unsigned long read_limit(const struct lanes *l)
     return (latest != NULL ? latest : lanes_now(l))->mib;
 }
 
-/* REQ-L12: QEMU cannot change its connection, so the migration begins again. That pays only in the first half
- * of the first pass, or if its network has failed. */
+/* Returns true if the migration should restart on a newly assigned network (REQ-L12). QEMU cannot change
+ * its connection, so this is worthwhile only in the first half of the first pass, or if the current
+ * network has failed. */
 static bool should_change_network(struct steer *s, const struct pace *p)
 {
     const struct lanes *l = s->share.lanes;
@@ -94,12 +97,12 @@ void share_begin(struct share *s, const struct lanes *l, virDomainPtr dom)
     (void)set_speed(dom, s->mib);
 }
 
-/* Passes on what was told since. */
+/* Applies clusterd's latest bandwidth limit to the migration. */
 static void share_follow(struct share *s, virDomainPtr dom)
 {
     unsigned long mib = read_limit(s->lanes);
 
-    if (mib != s->mib && set_speed(dom, mib)) { /* else the next look tries again */
+    if (mib != s->mib && set_speed(dom, mib)) { /* otherwise the next call retries */
         s->mib = mib;
     }
 }
@@ -121,9 +124,9 @@ static void say_step(const struct converge_next *next, const char *fmt, ...)
     ocf_say("step: %s: %s", what, next->why);
 }
 
-/* ---- QEMU, where libvirt has no call for it ---- */
+/* ---- QMP commands that libvirt has no API for ---- */
 
-/* What it answers, to be released; NULL: it refuses. */
+/* Runs a QMP command and returns its result, which the caller releases. Returns NULL on failure. */
 static json_object *ask_qemu(virDomainPtr dom, const char *command)
 {
     AUTO_FREE char *answer = NULL;
@@ -157,8 +160,9 @@ bool steer_qemu_offers(virDomainPtr dom, const char *capability)
 }
 
 /*
- * Within a second. What libvirt tells are the pages that have changed in a whole pass, however often: a guest
- * that goes through the same memory all the time looks slower by that than it is.
+ * Measures the guest's dirty rate over one second: the first call starts the measurement, and later calls
+ * fetch it. libvirt's figure counts each page once per pass, so it underestimates a guest that keeps
+ * rewriting the same memory.
  */
 static void measure_dirty(struct steer *s)
 {
@@ -176,7 +180,7 @@ static void measure_dirty(struct steer *s)
     json_object_put(answer);
 }
 
-/* QEMU slows a guest step by step, from one pass to the next; this is its next one. */
+/* Sets the vCPU throttling that QEMU applies at its next throttling step, between two passes. */
 static bool slow_down(struct steer *s, uint32_t percent)
 {
     char command[200];
@@ -190,9 +194,9 @@ static bool slow_down(struct steer *s, uint32_t percent)
     return answer != NULL;
 }
 
-/* ---- the steps ---- */
+/* ---- convergence steps ---- */
 
-/* False: given up. */
+/* Applies one decision. Returns false if the migration is to be aborted. */
 static bool carry_out(struct steer *s, const struct converge_next *next)
 {
     switch (next->step) {
@@ -216,7 +220,7 @@ static bool carry_out(struct steer *s, const struct converge_next *next)
         if (virDomainMigrateStartPostCopy(s->dom, 0) == 0) {
             s->switched = true;
             s->post_copy_moved = ocf_now_ms();
-            /* clusterd looks for "(post-copy)" in this step */
+            /* clusterd searches this message for "(post-copy)" */
             say_step(next,
                      "the VM now runs on the target node while its remaining memory is copied (post-copy)");
         } else {
@@ -234,9 +238,9 @@ static bool carry_out(struct steer *s, const struct converge_next *next)
 }
 
 /*
- * How fast memory crosses the line, by the pass before: what is empty, or compressed, takes less time than
- * its size would. Short passes look slower than they are, as they are looked at twice a second: hence the
- * better one of this and half of what it was before.
+ * Returns the previous pass's rate in bytes of guest memory per second. Zero or compressed pages make it
+ * higher than the link's rate. Short passes appear slower than they are, because they are sampled only
+ * twice a second. The result is therefore at least half the previous rate.
  */
 static unsigned long long speed_of(const struct steer *s, const struct pace *p, long now)
 {
@@ -247,8 +251,8 @@ static unsigned long long speed_of(const struct steer *s, const struct pace *p, 
 }
 
 /*
- * QEMU compares the bytes that are left with those that it sends, which are few where they are compressed: so
- * it is allowed a longer stop, that lasts as long as it should.
+ * Scales up QEMU's downtime limit by the compression ratio. QEMU divides the remaining uncompressed bytes
+ * by the compressed transfer rate, and so overestimates the downtime.
  */
 static void allow_stop(struct steer *s, const struct pace *p)
 {
@@ -284,7 +288,8 @@ static struct converge_facts facts(const struct steer *s, unsigned long long lef
                                    .may_post_copy = s->may_post_copy};
 }
 
-/* A pass has begun, of which the guest has changed `left` while the one before was sent. */
+/* Decides and applies the steps for a new pass, which has `left` bytes to copy. Returns false to abort the
+ * migration. */
 static bool decide(struct steer *s, unsigned long long left)
 {
     struct converge_next next;
@@ -300,7 +305,8 @@ static bool decide(struct steer *s, unsigned long long left)
     return true;
 }
 
-/* The first pass has begun. True: the line is slow, so that packed memory would be there sooner. */
+/* Decides once, in the first pass, whether the link is so slow that a restart with compression would
+ * finish sooner. */
 static bool should_pack(struct steer *s, const struct pace *p, long now)
 {
     unsigned long long ms = (unsigned long long)(now - s->began) + 1, gone = p->total - p->left;
@@ -315,7 +321,7 @@ static bool should_pack(struct steer *s, const struct pace *p, long now)
     return s->slow_line;
 }
 
-/* What is known of it as a whole. */
+/* Records the latest statistics, the peak rate and whether throttling has taken effect. */
 static void note(struct steer *s, const struct pace *p, long now)
 {
     if (s->began == 0 && p->pass > 0) {
@@ -354,7 +360,8 @@ bool steer(void *arg, const struct pace *p)
         return true;
     }
     s->speed = speed_of(s, p, now);
-    left = p->left + (p->pass > 1 ? s->speed * (unsigned long long)since_ms / 2000 : 0); /* about */
+    left = p->left + (p->pass > 1 ? s->speed * (unsigned long long)since_ms / 2000
+                                  : 0); /* estimate for the pass's start */
     s->pass = p->pass;
     gets_on = decide(s, left);
     if (p->pass > 1) {
@@ -377,7 +384,8 @@ unsigned post_copy_resume_flag(void)
     return RESUME_FLAG;
 }
 
-/* It asks libvirt itself: QEMU may go on sending after libvirt's call has failed, or was cancelled. */
+/* Queries libvirt directly, because QEMU may keep sending after libvirt's migration call has failed or was
+ * cancelled. */
 bool post_copy_stalled(void *steer)
 {
     struct steer *s = steer;
@@ -417,7 +425,8 @@ static int ask_version(void)
     return post_copy_version_resumes(version) ? RESUMES : CANNOT_RESUME;
 }
 
-/* In a child, because the link to that host may be the one that has failed. */
+/* Checks whether the libvirt at uri can resume post-copy. Uses a child process, because the link to that
+ * host may be down. */
 static int version_at(const char *uri)
 {
     CLEANUP(buf_fini) struct buf unused = BUF_INIT;
@@ -435,8 +444,9 @@ static bool give_up(char *why, size_t size, const char *reason)
 }
 
 /*
- * C5: a resumed migration sends only the pages that the target lacks, and the source never runs again. The
- * agent keeps the VM's lock meanwhile, so both claims stay. The daemon terminates it when the target is lost.
+ * Resuming is safe (C5): only the pages that the target lacks are sent, and the source never runs again.
+ * The agent keeps the VM's lock meanwhile, so both claims stay. clusterd terminates the agent if the
+ * target is lost.
  */
 bool post_copy_await(struct steer *s, const char *uri, char *why, size_t size)
 {
@@ -447,7 +457,7 @@ bool post_copy_await(struct steer *s, const char *uri, char *why, size_t size)
         ocf_sleep_ms(RETRY_MS);
         here = vm_state_at(ocf_get("hypervisor"));
         if (here != VIRT_CRASHED && here != VIRT_UNKNOWN) {
-            return false; /* it had not switched yet, or QEMU has finished the migration without libvirt */
+            return false; /* never switched, or QEMU finished without libvirt */
         }
         if (bounded_cancelled() || ocf_now_ms() >= s->until || post_copy_stalled(s)) {
             return give_up(why, size,

@@ -20,7 +20,7 @@
 #include "volume/lvm.h"
 
 #define X(text)   ((const xmlChar *)(text))
-#define EDGE      (UINT64_C(4) << 20) /* partition tables and all common signatures are this close to an end */
+#define EDGE      (UINT64_C(4) << 20) /* partition tables and common signatures are this near an end */
 #define USERS_MAX (64u << 20)
 
 /* ---- addressing ---- */
@@ -84,7 +84,7 @@ char *target_locator(const char *disk, struct slice part, struct err *e)
     return text;
 }
 
-/* qemu-img repeats the whole locator before its reason. */
+/* Rewrites qemu-img's error in e, without the locator that qemu-img prints before its reason. */
 static int cannot(const char *verb, const char *disk, struct err *e)
 {
     const char *end = strstr(e->msg, "}': ");
@@ -184,7 +184,8 @@ static int check_users(const struct target_driver *driver, const char *disk, str
     return rc == RC_OK ? disk_keeper_probe(disk, e) : rc;
 }
 
-/* Compares both ends of the disk with zeros, or overwrites them with zeros. RC_REFUSED: they differ. */
+/* Checks that both ends of the disk are zero, or with `write` overwrites them with zeros. Returns
+ * RC_REFUSED if the check finds data. */
 static int zero_edges(const char *disk, uint64_t size, bool write, struct err *e)
 {
     uint64_t edge = size < EDGE ? size : EDGE;
@@ -221,7 +222,8 @@ static int zero_edges(const char *disk, uint64_t size, bool write, struct err *e
     return RC_OK;
 }
 
-/* The cluster has recorded that this very disk was empty when this VM was to move there. */
+/* Returns true if the cluster has recorded that this disk was empty when it was chosen as this VM's
+ * target. */
 static bool was_checked(uint64_t id)
 {
     const char *at = ocf_get("checked");
@@ -246,7 +248,7 @@ static int check_size(const char *disk, uint64_t bytes, uint64_t *size, struct e
     return rc;
 }
 
-/* Everything but the contents. */
+/* Checks a named target's users, identity and size, but not its contents. */
 static int check_named(const char *disk, uint64_t bytes, uint64_t *size, uint64_t *id, struct err *e)
 {
     const struct target_driver *driver = target_driver(disk);

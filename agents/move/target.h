@@ -19,53 +19,57 @@
 /* ---- target_drivers.c ---- */
 
 struct target_driver {
-    const char *prefix;   /* of the disk's name */
+    const char *prefix;   /* prefix of the disk names that the driver handles */
     const char *xml_type; /* libvirt's <disk type> */
     /* Optional. Creates a disk of `bytes` bytes for this VM, of which `data` will be written. */
     int (*create)(const char *disk, uint64_t bytes, uint64_t data, struct err *e);
-    /* Optional. RC_OK also if it does not exist. RC_REFUSED: it was not created for this VM (D3). */
+    /* Optional. Deletes the disk. Returns RC_OK if it is already gone, and RC_REFUSED if it was not
+     * created for this VM (D3). */
     int (*remove)(const char *disk, struct err *e);
-    /* D12: refuses an existing disk that cannot be a target on this host. id is the same on every host. */
+    /* Refuses an existing disk that cannot be a target on this host (D12). Sets id, which is the same on
+     * every host. */
     int (*check)(const char *disk, char id[DISK_ID_SIZE], struct err *e);
-    /* Optional. True if `other`, which is a different name, is the same storage or overlaps it. */
+    /* Optional. Returns true if `other`, a different name, refers to the same or overlapping storage. */
     bool (*is_alias)(const char *disk, const char *other);
-    /* Fills libvirt's <source>. */
+    /* Fills in libvirt's <source> element. */
     int (*describe)(const char *disk, xmlNode *source, struct err *e);
-    /* Fills the options with which QEMU's tools open it. */
+    /* Fills in the block options with which QEMU's tools open the disk. */
     void (*locate)(const char *disk, json_object *options);
 };
 
-/* NULL: there is none for this name. */
+/* Returns the driver for this disk name, or NULL if there is none. */
 const struct target_driver *target_driver(const char *disk);
 
 /* ---- target.c ---- */
 
-/* A part of a disk, in bytes. Size 0: the whole disk. */
+/* A part of a disk, in bytes. A size of 0 means the whole disk. */
 struct slice {
     uint64_t offset, size;
 };
 
-/* The <slice type='storage'> of a disk in a definition. */
+/* Returns the disk's <slice type='storage'>, or a size of 0 if it has none. */
 struct slice slice_of(const struct domain_disk *k);
-/* The file name argument for qemu-img; owned by the caller. NULL: see e. */
+/* Returns the file name argument for qemu-img; the caller frees it. On failure, returns NULL and sets e. */
 char *target_locator(const char *disk, struct slice part, struct err *e);
-/* The size that a guest would see. */
+/* Gets the virtual size of the disk or slice. */
 int target_size(const char *disk, struct slice part, const char *format, uint64_t *bytes, struct err *e);
 
 /* Activates a logical volume that is inactive on this host, and sets *activated. Other disks need nothing. */
 int target_activate(const char *disk, bool *activated, struct err *e);
 void target_deactivate(const char *disk, bool activated);
 
-/* Before the copy: creates the target, or checks a named one (D12) and prints "checked". */
+/* Creates the target before a copy. For an existing disk that the operator named, checks it instead (D12)
+ * and prints "checked". */
 int target_prepare(const char *disk, uint64_t bytes, uint64_t data, struct err *e);
 /*
- * Immediately before the first write to an active target: checks a named one again. *part is the slice that
- * keeps the guest's disk at `bytes`, if the target is larger.
+ * Checks an activated target immediately before the first write, repeating the checks of a named target.
+ * If the target is larger than `bytes`, *part gets the slice that keeps the guest's disk size unchanged.
  */
 int target_open(const char *disk, uint64_t bytes, struct slice *part, struct err *e);
-/* A <disk> with the type and <source> of a target, which may be a file; owned by the caller. NULL: see e. */
+/* Returns a <disk> element with the type and <source> of a target, which may be a file. The caller frees
+ * it. On failure, returns NULL and sets e. */
 xmlNode *target_describe(const char *disk, struct slice part, struct err *e);
-/* As the driver's remove(). */
+/* Deletes the disk through its driver's remove(). */
 int target_remove(const char *disk, struct err *e);
 
 #endif

@@ -65,7 +65,8 @@ static int device_remove(const char *disk, struct err *e)
     return rc;
 }
 
-/* O_EXCL fails on a device that the kernel uses. The volume's monitor also holds it for a moment. */
+/* Checks that the kernel is not using the device, by opening it with O_EXCL. Retries, because the volume's
+ * monitor also holds the device briefly. */
 static int check_not_held(const char *disk, struct err *e)
 {
     for (int i = 0; i < OPEN_TRIES; i++) {
@@ -102,7 +103,8 @@ static int device_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
     return check_not_held(disk, e);
 }
 
-/* The identity of a partition is that of its LUN, followed by " part N". */
+/* Returns true if the disk ID `part` equals `whole` or is a partition of it. A partition's ID is its LUN's
+ * ID followed by " part N". */
 static bool contains(const char *whole, const char *part)
 {
     size_t len = strlen(whole);
@@ -181,7 +183,7 @@ static bool is_same_host(const char *a, const char *b)
     return same;
 }
 
-/* An iSCSI target's name is unique worldwide, whichever portal leads to it. */
+/* iSCSI disks match regardless of the portal, because a target's name is globally unique. */
 static bool server_is_alias(const char *disk, const char *other)
 {
     struct net_disk a, b;
@@ -205,7 +207,7 @@ static void nbd_locate(const char *disk, json_object *options)
     }
 }
 
-/* libvirt would report "01" as "1", and the copy would not be recognized. */
+/* Requires a plain LUN number. libvirt would report "01" as "1", and the copy would not be recognized. */
 static int iscsi_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
 {
     const char *lun = strrchr(disk, '/') + 1;
@@ -239,9 +241,9 @@ static void iscsi_locate(const char *disk, json_object *options)
 #define CLIENT    "client."
 #define USER_SIZE 128
 #define CREATE_S  30
-#define REMOVE_S  "240" /* the next attempt continues */
+#define REMOVE_S  "240" /* seconds; a later attempt continues the removal */
 
-/* The UUID of the libvirt secret of the disk's volume; "" if it has none. */
+/* Gets the UUID of the libvirt secret for the disk's volume, or "" if it has none. */
 static void find_secret(const char *disk, char uuid[VIR_UUID_STRING_BUFLEN])
 {
     uuid[0] = '\0';
@@ -256,7 +258,8 @@ static void find_secret(const char *disk, char uuid[VIR_UUID_STRING_BUFLEN])
     }
 }
 
-/* The volume has only the secret. By convention its usage name is the Ceph user, "client.NAME". */
+/* Gets the Ceph user from a libvirt secret, because the volume names only the secret. By convention, the
+ * secret's usage name is "client.NAME". */
 static int secret_user(const char *uuid, char user[USER_SIZE], struct err *e)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
@@ -279,7 +282,8 @@ static int secret_user(const char *uuid, char user[USER_SIZE], struct err *e)
     return rc;
 }
 
-/* Ceph's and QEMU's tools cannot read libvirt's secret. They need that user's keyring, or the admin's. */
+/* Chooses the Ceph user for Ceph's and QEMU's tools, which cannot read libvirt's secret. Uses the secret's
+ * user if this host has that keyring, and otherwise "admin". */
 static void tool_user(const char *disk, char user[USER_SIZE])
 {
     char uuid[VIR_UUID_STRING_BUFLEN], keyring[USER_SIZE + 40];
@@ -295,7 +299,8 @@ static void tool_user(const char *disk, char user[USER_SIZE])
     (void)snprintf(user, USER_SIZE, "admin");
 }
 
-/* A full pool blocks every VM that writes to it. If Ceph does not tell, nothing is refused. */
+/* Checks the pool's free space, because a full pool blocks every VM that writes to it. Succeeds if Ceph
+ * does not report the free space. */
 static int check_pool_space(const char *disk, const char *user, uint64_t data, struct err *e)
 {
     const char *const args[] = {"timeout", "-k1", "15", "ceph", "--id", user, "df", "--format", "json", NULL};
@@ -420,7 +425,7 @@ static void rbd_locate(const char *disk, json_object *options)
     set_option(options, "image", rest != NULL ? rest : "");
 }
 
-/* ---- the table; the first row that matches counts ---- */
+/* ---- the driver table; the first matching prefix wins ---- */
 
 static const struct target_driver drivers[] = {
     {"/dev/", "block", device_create, device_remove, device_check, device_is_alias, device_describe,

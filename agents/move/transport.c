@@ -8,11 +8,11 @@
 #include "base/virt.h"
 
 #define MIB         (1024ull * 1024)
-#define SLOW_LINE   (40 * MIB)   /* a CPU packs about as much a second */
-#define WORTH_MS    5000         /* less is not worth beginning anew */
-#define LARGE       (4096 * MIB) /* below that several streams cost more time than they save */
+#define SLOW_LINE   (40 * MIB)   /* about what one CPU compresses per second */
+#define WORTH_MS    5000         /* a shorter remaining time is not worth a restart */
+#define LARGE       (4096 * MIB) /* below this size, parallel streams are slower */
 #define STREAMS     4
-#define CACHE       (256 * MIB) /* of pages as they were sent, to tell what has changed in them */
+#define CACHE       (256 * MIB) /* xbzrle's cache of sent pages */
 #define PACK_LEVEL  1
 #define PACK_THREAD 4
 
@@ -24,7 +24,7 @@ static const char *const channel_words[] = {
 #undef X
 };
 
-/* The index of the word, or n. */
+/* Returns the index of word in words, or n if it is not found. */
 static int find_word(const char *const *words, int n, const char *word)
 {
     int i = 0;
@@ -134,7 +134,7 @@ enum transport transport_choose(const struct transport_facts *f)
 
 /* ---- RDMA ---- */
 
-/* By libvirt's own list of network cards. */
+/* Returns true if libvirt lists a network adapter with the RDMA feature on this connection's host. */
 static bool has_rdma(virConnectPtr conn)
 {
     virNodeDevicePtr *devices = NULL;
@@ -180,7 +180,7 @@ int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e)
     return RC_OK;
 }
 
-/* ---- what libvirt is asked for ---- */
+/* ---- libvirt's flags and parameters ---- */
 
 enum method method_of(enum transport t)
 {
@@ -234,7 +234,8 @@ const char *method_text(enum method m)
 
 bool method_is_refusal(int code, const char *message)
 {
-    /* QEMU's refusals have no code of their own. The names of its commands are never translated. */
+    /* QEMU's refusals have no error code of their own, so match its command names, which are never
+     * translated. */
     return code == VIR_ERR_ARGUMENT_UNSUPPORTED || code == VIR_ERR_OPERATION_UNSUPPORTED ||
            code == VIR_ERR_INVALID_ARG || strstr(message, "migrate-set-capabilities") != NULL ||
            strstr(message, "migrate-set-parameters") != NULL;
@@ -246,7 +247,7 @@ static int add_compression(enum method m, virTypedParameterPtr *params, int *n, 
                                      m == METHOD_ZSTD ? "zstd" : "xbzrle");
 
     if (m == METHOD_ZSTD) {
-        return rc; /* its default level is the fastest */
+        return rc; /* the default level is the fastest */
     }
     rc = rc == 0 ? virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_COMPRESSION_XBZRLE_CACHE, CACHE)
                  : rc;

@@ -9,23 +9,22 @@
 
 #include "common/err.h"
 
-/* ---- the option migration_transport: who else could read it ---- */
+/* ---- the option migration_transport: encryption ---- */
 
 /* How this host reaches another node (route.h). */
 struct route {
-    char uri[512];     /* libvirt's */
-    char data_uri[80]; /* of a migration's memory; "": libvirt decides */
-    bool tls;          /* by the cluster's own certificates, which QEMU has, too */
-    bool tunnelled;    /* the memory goes the same way, in libvirt's own connection */
+    char uri[512];     /* libvirt's URI */
+    char data_uri[80]; /* the URI for the memory; "": libvirt decides */
+    bool tls;          /* uses the cluster's certificates, which QEMU has too */
+    bool tunnelled;    /* the memory goes through libvirt's own connection */
 };
 
-/* X(name, word): the words are those of the option. */
+/* X(name, word): each word is a value of the option migration_transport. */
 #define CHANNELS(X)                                                                                          \
-    X(CHANNEL_AUTO, "auto")   /* as TLS where both hosts have a certificate; else libvirt by its URI, and    \
-                                 the memory plain */                                                         \
-    X(CHANNEL_TLS, "tls")     /* all by the cluster's certificates, or not at all */                         \
-    X(CHANNEL_PLAIN, "plain") /* libvirt as by `auto`, the memory never encrypted */                         \
-    X(CHANNEL_SSH, "ssh")     /* all through SSH, the memory in libvirt's own connection */
+    X(CHANNEL_AUTO, "auto")   /* TLS if both hosts have certificates; else memory is unencrypted */          \
+    X(CHANNEL_TLS, "tls")     /* only TLS with the cluster's certificates */                                 \
+    X(CHANNEL_PLAIN, "plain") /* libvirt as with `auto`; memory unencrypted */                               \
+    X(CHANNEL_SSH, "ssh")     /* SSH, with the memory tunnelled through libvirt */
 
 enum channel {
 #define X(name, word) name,
@@ -37,34 +36,36 @@ enum channel {
 #define CHANNEL_WORDS "auto, tls, plain or ssh"
 #define CHANNEL_ANY   "clusterctl option set migration_transport=auto"
 
-/* CHANNEL_COUNT for any other word. */
+/* Parses a value of the option. Returns CHANNEL_COUNT if it is invalid. */
 enum channel channel_from(const char *word);
 
 /*
- * Which routes to the other host are to be tried: *tls: TLS to its addresses, which need a certificate here;
- * *other: the `uri`. RC_OK, or RC_REFUSED: none can be what was asked for, and e has the remedy.
+ * Decides which routes to try. Sets *tls for TLS to the other host's addresses, which needs a local
+ * certificate, and *other for `uri`. Returns RC_OK, or RC_REFUSED with a hint in e if the channel allows
+ * no route.
  */
 int channel_routes(enum channel c, bool has_certificate, bool has_addresses, const char *uri, bool *tls,
                    bool *other, struct err *e);
 
-/* The memory takes the route that was found as the channel wants it. */
+/* Sets the route's `tls` and `tunnelled` fields as the channel requires. */
 void channel_set(enum channel c, struct route *route);
 
-/* Whether memory can go so that way: RC_OK, or RC_REFUSED and e says why, with the remedy. */
+/* Checks that the channel allows RDMA or parallel streams, if requested. Returns RC_OK, or RC_REFUSED with
+ * a hint in e. */
 int channel_check(enum channel c, bool rdma, bool parallel, struct err *e);
 
-/* How the memory went, for the cluster: "tls", "plain" or "ssh". */
+/* Returns the transport that the memory actually used: "tls", "plain" or "ssh". */
 const char *channel_taken(const struct route *route, bool rdma);
 
 /* ---- the option migration_method ---- */
 
-/* X(name, word): the words are those of the option migration_method. */
+/* X(name, word): each word is a value of the option migration_method. */
 #define TRANSPORTS(X)                                                                                        \
     X(TRANSPORT_AUTO, "auto")                                                                                \
     X(TRANSPORT_SINGLE, "single")     /* one stream */                                                       \
-    X(TRANSPORT_PARALLEL, "parallel") /* several */                                                          \
+    X(TRANSPORT_PARALLEL, "parallel") /* several streams */                                                  \
     X(TRANSPORT_COMPRESSED,                                                                                  \
-      "compressed") /* only what has changed in a page; on a slow line all is packed */                      \
+      "compressed") /* only changes within a page; on a slow link, compress everything */                    \
     X(TRANSPORT_RDMA, "rdma")
 
 enum transport {
@@ -76,32 +77,33 @@ enum transport {
 
 #define TRANSPORT_WORDS "auto, single, parallel, compressed or rdma"
 
-/* TRANSPORT_COUNT for any other word. */
+/* Parses a value of the option. Returns TRANSPORT_COUNT if it is invalid. */
 enum transport transport_from(const char *word);
 
-/* What `auto` goes by. Pure. */
+/* The inputs from which transport_choose() resolves `auto`. */
 struct transport_facts {
-    unsigned long long memory; /* bytes of the VM */
-    bool tls;                  /* a stream costs much of a CPU */
-    bool post_copy;            /* may be needed: with several streams it kills the guest */
+    unsigned long long memory; /* the VM's memory in bytes */
+    bool tls;                  /* encrypting one stream takes most of a CPU */
+    bool post_copy;            /* may be needed; with parallel streams it crashes the VM */
 };
 enum transport transport_choose(const struct transport_facts *f);
 
 /*
- * Whether so many bytes that are left, sent at that rate, are worth beginning anew with all memory packed:
- * the line is slow, and it would take long.
+ * Returns true if restarting the migration with all memory compressed is worthwhile. line is the link's
+ * rate in bytes per second, and left_ms is the estimated remaining time.
  */
 bool transport_should_pack(unsigned long long line, unsigned long long left_ms);
 
-/* RDMA needs a device on both hosts, and a limit of the VM's memory: RC_OK, or what is missing. */
+/* Checks that both hosts have an RDMA device and that the VM has a memory hard limit. `there` is the
+ * target's libvirt URI. On failure, e says what is missing. */
 int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e);
 
-/* ---- what libvirt is asked for ---- */
+/* ---- libvirt's flags and parameters ---- */
 
-/* Each is followed by the next best one (method_next()). */
+/* The ways to send memory. If one is refused, method_next() chooses the fallback. */
 enum method {
-    METHOD_MT,     /* compresses all memory; QEMU 9.1 removed it */
-    METHOD_ZSTD,   /* the same in parallel streams; needs libvirt 9.4 */
+    METHOD_MT,     /* compresses all memory; removed in QEMU 9.1 */
+    METHOD_ZSTD,   /* compresses all memory in parallel streams; needs libvirt 9.4 */
     METHOD_XBZRLE, /* resends only the changed parts of a page */
     METHOD_RDMA,
     METHOD_PARALLEL,
@@ -110,27 +112,27 @@ enum method {
 
 /* What a migration can use, as far as the source knows. */
 struct method_facts {
-    bool mt;      /* its QEMU offers METHOD_MT */
+    bool mt;      /* the source's QEMU supports METHOD_MT */
     bool streams; /* neither a tunnel nor post-copy rules out parallel streams */
 };
 
-/* For a transport other than `auto`. */
+/* Returns the method for a transport other than `auto`. */
 enum method method_of(enum transport t);
-/* The best method for a slow link. It may not compress all memory: see method_packs(). */
+/* Returns the best method for a slow link. It does not always compress all memory: see method_packs(). */
 enum method method_for_slow_link(const struct method_facts *f);
-/* The method to try when m is refused. METHOD_SINGLE is the last. */
+/* Returns the method to try when m is refused. METHOD_SINGLE is the last resort. */
 enum method method_next(enum method m, const struct method_facts *f);
-/* Whether it compresses all memory. */
+/* Returns true if the method compresses all memory, not only resent pages. */
 bool method_packs(enum method m);
-/* Whether it sends fewer bytes than the memory has. */
+/* Returns true if the method uses any compression, including xbzrle. */
 bool method_compresses(enum method m);
 bool method_is_parallel(enum method m);
-/* For messages: "zstd compression". */
+/* Returns the method's description for messages, such as "zstd compression". */
 const char *method_text(enum method m);
-/* Whether libvirt's error says that it or QEMU, on either host, does not support an option. */
+/* Returns true if libvirt's error means that libvirt or QEMU, on either host, does not support an option. */
 bool method_is_refusal(int code, const char *message);
 
-/* Adds libvirt's flags and parameters for it. -1: no memory. */
+/* Adds the method's flags and parameters for libvirt. Returns 0, or -1 if out of memory. */
 int method_add(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n, int *max);
 
 #endif

@@ -24,10 +24,10 @@
 
 #define X(s)      ((const xmlChar *)(s))
 #define LOOK_MS   10
-#define PAUSE_MS  100   /* of the guest, for what is left when it stops */
-#define SLOWER_MS 10000 /* a guest that changes more than can be written meanwhile gets a longer one */
+#define PAUSE_MS  100   /* initial downtime limit */
+#define SLOWER_MS 10000 /* double the downtime limit after this long */
 #define PAUSE_MAX 1000
-#define EXIT_MS   2000 /* for a QEMU that libvirtd signalled before it died */
+#define EXIT_MS   2000 /* wait for a QEMU that libvirtd signalled before it died */
 
 #define SLOW_MIB_S      32
 #define UNLIMITED_MIB_S ((unsigned long)(INT64_MAX >> 20)) /* libvirt's maximum */
@@ -44,16 +44,16 @@
 #endif
 
 static struct {
-    virDomainPtr dom, beside, undefined; /* one for each thread: virt_beside() */
+    virDomainPtr dom, beside, undefined; /* one connection per thread; see virt_beside() */
     struct warm *w;
-    char *xml; /* of the snapshot */
+    char *xml; /* the snapshot's XML */
     atomic_bool begun, ended;
     int file, told;
     struct growing g;
     struct growing_sum *sum;
     uint8_t *chunk;
-    uint8_t head[GROWING_BLOCK]; /* of the file, as it is in the checksum */
-    bool failed;                 /* nobody reads it any more; it is written all the same */
+    uint8_t head[GROWING_BLOCK]; /* the file's first block, as checksummed */
+    bool failed;                 /* progress reports failed; the save continues */
     bool suspended;
     atomic_long stopped; /* ocf_now_ms(); 0: the guest runs */
     uint64_t seen;
@@ -82,7 +82,7 @@ int warm_check(const struct domain *live, struct err *e)
     return RC_OK;
 }
 
-/* ---- how far the file is ---- */
+/* ---- reporting progress to the target ---- */
 
 static bool add(uint64_t upto)
 {
@@ -106,7 +106,8 @@ static bool add(uint64_t upto)
     return true;
 }
 
-/* What is on the storage now gets into the checksum. False: that cannot be told. */
+/* Syncs the file and adds its new data to the checksum. Unless `whole` is set, holds back the last
+ * GROWING_HELD bytes. Returns false on failure. */
 static bool look(bool whole)
 {
     uint64_t upto;
@@ -139,7 +140,8 @@ static void say(enum growing_is is)
     }
 }
 
-/* A guest may change its memory faster than the storage takes it: then it stands still for the rest. */
+/* Makes the save finish even if the guest dirties memory faster than the storage writes it: raises the
+ * downtime limit, and finally pauses the guest. */
 static void bring_to_end(void)
 {
     long now = ocf_now_ms();
@@ -148,7 +150,7 @@ static void bring_to_end(void)
         t.suspended = virDomainSuspend(t.beside) == 0;
     } else if (now > t.began + SLOWER_MS && t.pause_ms < PAUSE_MAX) {
         t.pause_ms *= 2;
-        t.began = now; /* and again after that time */
+        t.began = now; /* restart the interval */
         (void)virDomainMigrateSetMaxDowntime(t.beside, (unsigned long long)t.pause_ms, 0);
     }
 }
@@ -174,7 +176,8 @@ static void on_iteration(virConnectPtr conn, virDomainPtr dom, int iteration, vo
     t.copying = true;
 }
 
-/* Each thread gets a connection, and the moment is heard in which the guest stops. */
+/* Opens a connection for each thread, and subscribes to the events for the guest's pause and the start of
+ * the copy. */
 static void connect_threads(virDomainPtr dom)
 {
     (void)virt_run_events();
@@ -194,8 +197,9 @@ static void end_slowing(void)
 }
 
 /*
- * A small VM is saved in less time than the target needs to start QEMU, and would wait for that while paused.
- * So the save is slow until the target replies. libvirt clears any limit that was set before the copy began.
+ * Slows the save until the target replies. Otherwise a small VM is saved before the target has started
+ * QEMU, and waits for it while paused. The limit is set only after the copy has begun, because libvirt
+ * clears any earlier limit.
  */
 static void pace_for_target(void)
 {
@@ -214,7 +218,7 @@ static void pace_for_target(void)
     }
 }
 
-/* Waits that long at most for QEMU to exit. True, only once: it has exited after a complete save. */
+/* Waits up to ms for QEMU to exit. Returns true, only once, if QEMU has exited after a complete save. */
 static bool await_completion(int ms)
 {
     struct pollfd p = {t.qemu, POLLIN, 0};
@@ -224,12 +228,13 @@ static bool await_completion(int ms)
     }
     (void)close(t.qemu);
     t.qemu = -1;
-    /* S7: libvirt logs this reason only if the file is complete and the guest has not run since. */
+    /* libvirt logs this reason only if the file is complete and the guest has not run since (S7). */
     t.w->complete = ending_was(virDomainGetName(t.dom), "from snapshot", 0);
     return t.w->complete;
 }
 
-/* The rest of the file, which nobody writes any more; and its head, which libvirt has written once more. */
+/* Completes the checksum of the finished file. The checksum is valid only if the header, which libvirt
+ * rewrites at the end, matches the one that was checksummed. */
 static void sum_up(void)
 {
     uint8_t head[GROWING_BLOCK];
@@ -266,7 +271,7 @@ static void *tell(void *unused)
     return unused;
 }
 
-/* ---- libvirt's part ---- */
+/* ---- libvirt calls ---- */
 
 static int snapshot(void *unused)
 {
@@ -285,8 +290,8 @@ static int snapshot(void *unused)
 }
 
 /*
- * S1: libvirt lets this wait until the snapshot ends, and does it then at once, whoever asked being alive or
- * not. It gives up after 30 s, so it is asked again.
+ * A thread that removes the temporary definition (S1). libvirt queues the call until the snapshot ends,
+ * and then runs it even if the caller has died. The call times out after 30 s, so it is repeated.
  */
 static void *undefine(void *unused)
 {
@@ -312,7 +317,7 @@ static int define(void)
     return 0;
 }
 
-/* Every disk stays as it is. NULL: out of memory. */
+/* Returns the XML for a snapshot of the memory only, without disks. Returns NULL if out of memory. */
 static char *snapshot_xml(const struct domain *live, const char *file)
 {
     AUTO_XML_DOC xmlDoc *doc = xmlNewDoc(X("1.0"));
@@ -360,7 +365,8 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
         return JOB_FAILED;
     }
     connect_threads(dom);
-    /* S7: the line is stale if libvirtd died in an earlier save after logging it, and QEMU ran on. */
+    /* An existing log line is stale: libvirtd died after logging it in an earlier save, and QEMU kept
+     * running (S7). */
     if (!ending_was(virDomainGetName(dom), "from snapshot", 0)) {
         t.qemu = bounded_pidfd(qemu_find(vm.uuid));
     }
@@ -388,7 +394,7 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
     if (end == JOB_DONE && !w->summed) {
         sum_up();
     } else if (end != JOB_DONE && t.suspended) {
-        (void)virDomainResume(dom); /* as it was; libvirt would say that somebody has suspended it */
+        (void)virDomainResume(dom); /* undo our pause, which would look like an operator's */
     }
     return end;
 }
