@@ -3,13 +3,16 @@
  *
  *   fence-keeper AGENT
  *
- * What the agent is to do comes on the keeper's own standard input, with a NUL behind it, once the fence is
- * committed (C2). Without that NUL the clusterd that asked for it has ended, or needs no fence: the agent is
- * killed. It must not see the end of an empty input, which means `reboot` to it. So its input is a socket
- * whose other end it holds itself: no process that ends, however it does, ends that input; shutdown() does.
+ * Once the fencing job is committed (C2), clusterd writes the agent's parameters to the keeper's standard
+ * input, followed by a NUL. If the input ends without that NUL, clusterd has exited or no longer needs the
+ * fence, and the keeper kills the agent.
  *
- * From there on the keeper lives as long as the agent, and ends as it does. An agent that has ended meanwhile
- * is not one that waits for its input; it is started anew.
+ * The agent must never read an empty input, because its default action is `reboot`. Its input is therefore
+ * a socket whose other end the agent itself also holds. No process exit can then cause end of file; only
+ * shutdown() does.
+ *
+ * After passing on the parameters, the keeper waits for the agent and exits with its status. An agent that
+ * exited early did not wait for its input, and is started again.
  */
 #include <errno.h>
 #include <limits.h>
@@ -23,7 +26,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define NOT_STARTED 127 /* as a shell has it */
+#define NOT_STARTED 127 /* the shell's "command not found" status */
 
 static void say(const char *what, const char *path)
 {
@@ -34,7 +37,8 @@ static void say(const char *what, const char *path)
     }
 }
 
-/* It dies with this process; prctl(2) does not help where that has ended before. */
+/* Starts the agent so that it is killed when the keeper exits. The getppid() check covers a keeper that
+ * exited before the prctl() call. */
 static pid_t start(const char *path, int input)
 {
     pid_t keeper = getpid(), pid = fork();
@@ -52,7 +56,7 @@ static pid_t start(const char *path, int input)
     _exit(NOT_STARTED);
 }
 
-/* Its length without the NUL; -1: it is not whole. */
+/* Reads standard input to its end. Returns the length without the final NUL, or -1 if that NUL is missing. */
 static ssize_t read_input(char input[PIPE_BUF])
 {
     size_t len = 0;
@@ -90,7 +94,7 @@ static pid_t start_anew(const char *path, const char *input, size_t len)
     return start(path, file);
 }
 
-/* Ends as the agent has ended. */
+/* Waits for the agent and returns its exit status. If a signal killed the agent, raises the same signal. */
 static int end_as(pid_t agent)
 {
     int status;
@@ -109,29 +113,29 @@ static int end_as(pid_t agent)
 
 int main(int argc, char **argv)
 {
-    char input[PIPE_BUF]; /* what clusterd writes at once */
+    char input[PIPE_BUF]; /* the most that clusterd writes atomically */
     int way[2];
     pid_t agent;
     ssize_t len;
 
-    (void)setpgid(0, 0); /* as clusterd has started it */
+    (void)setpgid(0, 0); /* own process group, as when clusterd starts it */
     if (argc != 2 || socketpair(AF_UNIX, SOCK_STREAM, 0, way) < 0) {
         return NOT_STARTED;
     }
-    (void)signal(SIGTERM, SIG_IGN); /* who ends the agent means the whole group; its end is waited for */
+    (void)signal(SIGTERM, SIG_IGN); /* SIGTERM goes to the whole group; outlive the agent */
     (void)signal(SIGPIPE, SIG_IGN);
     agent = start(argv[1], way[0]);
     (void)close(way[0]);
     len = read_input(input);
     if (len < 0) {
-        (void)kill(0, SIGKILL); /* with whatever it has started, and this process */
+        (void)kill(0, SIGKILL); /* kills the agent, its children and this process */
     }
     if (agent < 0 || waitpid(agent, NULL, WNOHANG) != 0) {
         agent = start_anew(argv[1], input, (size_t)len);
     } else if (write_all(way[1], input, (size_t)len)) {
         (void)shutdown(way[1], SHUT_WR);
     } else {
-        (void)kill(agent, SIGKILL); /* it has ended, or it got a part */
+        (void)kill(agent, SIGKILL); /* the agent exited or got partial input */
     }
     return agent < 0 ? NOT_STARTED : end_as(agent);
 }

@@ -1,10 +1,11 @@
 /*
- * mail.c - the program of alerts that are mails: hands one to the host's sendmail.
+ * mail.c - the alert program for email: passes one alert to the host's sendmail.
  *
- * What happened stands in the environment (clusterd/shell/job/alerting.h), and names and texts in it may come
- * from a guest, an agent or a volume. So nothing of it can begin another header: a header gets no control
- * characters, and the subject is encoded where it is not plain ASCII. `sendmail` in the environment is
- * another program that takes a mail as that one does, such as msmtp.
+ * The event arrives in environment variables (clusterd/shell/job/alerting.h). Their values may come from a
+ * guest, an agent or a volume. To prevent header injection, control characters in headers become spaces,
+ * and a subject that is not plain ASCII is encoded.
+ *
+ * The environment variable `sendmail` selects another sendmail-compatible program, such as msmtp.
  */
 #include <errno.h>
 #include <spawn.h>
@@ -15,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WORD_BYTES 42 /* of an encoded word, which has 75 characters at most */
+#define WORD_BYTES 42 /* input bytes per encoded word (75 characters at most) */
 
 static char *said(const char *name)
 {
@@ -51,7 +52,7 @@ static void put_base64(FILE *f, const unsigned char *in, size_t len)
     }
 }
 
-/* RFC 2047: each word is whole characters of UTF-8. */
+/* Writes text as RFC 2047 encoded words. No word may split a UTF-8 character. */
 static void put_encoded(FILE *f, const char *text)
 {
     size_t left = strlen(text);
@@ -130,10 +131,11 @@ static int fail(const char *what, const char *which)
     return 1;
 }
 
-/* The mail is its standard input; a file in no folder, so that it can be written before anybody reads. */
+/* Runs sendmail and returns its exit status. Its standard input is the mail, an unnamed temporary file,
+ * which unlike a pipe can be written before the reader starts. */
 static int hand_over(char *program, FILE *mail)
 {
-    char dots[] = "-i" /* are no end */, options_end[] = "--";
+    char dots[] = "-i" /* ignore lines with a single dot */, options_end[] = "--";
     char *const argv[] = {program, dots, options_end, said("CLUSTERD_RECIPIENT"), NULL};
     extern char **environ;
     posix_spawn_file_actions_t files;
@@ -156,7 +158,7 @@ static int hand_over(char *program, FILE *mail)
             return fail("cannot wait for", program);
         }
     }
-    return WIFEXITED(status) ? WEXITSTATUS(status) : 1; /* it has said why */
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 1; /* sendmail printed the reason */
 }
 
 int main(void)
