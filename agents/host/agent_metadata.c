@@ -15,15 +15,15 @@
 #include "host/read.h"
 
 #pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wpedantic"    /* they make functions of what dlsym() returns */
-#pragma GCC diagnostic ignored "-Wswitch-enum" /* the headers have functions */
+#pragma GCC diagnostic ignored "-Wpedantic"    /* the headers cast dlsym() results to functions */
+#pragma GCC diagnostic ignored "-Wswitch-enum" /* for inline functions in the headers */
 #include <crm/lrmd.h>
 #include <crm/stonith-ng.h>
 #pragma GCC diagnostic pop
 
 /* ---- fence agents ---- */
 
-#define DEADLINE_S 20 /* of an agent that is to describe itself; most need one */
+#define DEADLINE_S 20 /* for an agent to print its metadata; most need 1 s */
 
 static int list_fence_agents(stonith_t *pacemaker, struct json_object *result, struct err *err)
 {
@@ -32,7 +32,7 @@ static int list_fence_agents(stonith_t *pacemaker, struct json_object *result, s
     int n = pacemaker->cmds->list_agents(pacemaker, 0, NULL, &all, DEADLINE_S);
 
     for (const stonith_key_value_t *a = all; a != NULL; a = a->next) {
-        if (strncmp(a->value, "fence_", 6) == 0) { /* clusterd knows no others */
+        if (strncmp(a->value, "fence_", 6) == 0) { /* clusterd supports only these */
             append_text(names, a->value);
         }
     }

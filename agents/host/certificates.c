@@ -25,18 +25,19 @@
 
 /* ---- inspection ---- */
 
-/* The certificates that libvirt and QEMU take on this host, whoever has made them. */
+/* Inspection covers the certificates that libvirt and QEMU use on this host, whoever issued them. */
 
 #define PEM_MAX (1 << 20)
 #define DAY     86400
 
-/* One that is read, with its authority and key. */
+/* A loaded certificate, with its CA certificate and private key. */
 struct held {
     gnutls_x509_crt_t cert, ca;
     gnutls_x509_privkey_t key;
 };
 
-/* 0, or GnuTLS's code; the caller has initialised what is read into. */
+/* Reads a PEM file into `cert`, or into `key` if `cert` is NULL. The caller has initialized that object.
+ * Returns 0 or a GnuTLS error code. */
 static int import(const char *path, gnutls_x509_crt_t cert, gnutls_x509_privkey_t key)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -64,7 +65,7 @@ static bool fits(const struct held *h)
            gnutls_x509_privkey_get_key_id(h->key, 0, b, &m) == 0 && n == m && memcmp(a, b, n) == 0;
 }
 
-/* Why nobody can use it; NULL: it is good. */
+/* Returns why the certificate is unusable, or NULL if it is valid. */
 static const char *fault(const struct held *h)
 {
     unsigned status = 0, usage = 0, critical;
@@ -138,7 +139,7 @@ static bool is_ours(const char *path)
     return files_read(path, PEM_MAX, &b, NULL) == RC_OK && pki_is_ours((const char *)b.data);
 }
 
-/* Adds what is in the place of a certificate, if anything is. */
+/* Appends a description of the certificate file to `all`, if the file exists. */
 static void inspect_certificate(struct json_object *all, const char *use, const char *ca, const char *cert,
                                 const char *key)
 {
@@ -204,17 +205,17 @@ void inspect_certificates(struct json_object *request, struct json_object *facts
 /* ---- renewal ---- */
 
 /*
- * This host's certificates stay good, also where its address has changed: looked at when clusterd
+ * Renewal keeps this host's certificates valid, even after its address has changed. It runs when clusterd
  * starts, and then every five minutes (clusterd/shell/host/certificates.h).
  */
 
 #define OWN_PEM_MAX       65536
 #define REVOKED_MAX       65536
-#define HOUR              3600 /* the change of an authority takes seconds */
+#define HOUR              3600 /* replacing the CA normally takes seconds */
 #define SOON_DAYS         30
 #define AUTHORITY_PERCENT 10
 
-/* This host's addresses by corosync's configuration. */
+/* Lists this host's addresses from corosync.conf, and returns their number. */
 static unsigned own_addresses(const char *name, const struct corosync_conf *conf, const char **out)
 {
     unsigned n = 0;
@@ -249,7 +250,7 @@ static int renew_own(struct json_object *result, struct err *err)
     return rc;
 }
 
-/* ---- beside clusterd's start ---- */
+/* ---- renewal when clusterd starts ---- */
 
 static void say(struct json_object *result, const char *list)
 {
@@ -274,9 +275,9 @@ int renew(void)
     return rc_exit_status(rc);
 }
 
-/* ---- while it runs ---- */
+/* ---- the periodic check ---- */
 
-/* "2031-12-22" */
+/* Formats a date, such as "2031-12-22". */
 static void put_day(time_t at, char out[16])
 {
     struct tm tm;
@@ -286,8 +287,8 @@ static void put_day(time_t at, char out[16])
     }
 }
 
-/* The first of all certificates here, whoever has made them, that is no good or soon will be. Its text is the
- * same every day, for each new one is told to the whole cluster. */
+/* Describes the first certificate on this host, whoever issued it, that is invalid or expires soon. The
+ * text must not change from day to day, because each new text is reported to the whole cluster. */
 static void find_trouble(char *out, size_t size)
 {
     AUTO_JSON struct json_object *facts = json_object_new_object();
@@ -310,7 +311,7 @@ static void find_trouble(char *out, size_t size)
     }
 }
 
-/* The serial numbers that clusterd gives, in one line. */
+/* Reads the revoked serial numbers, which clusterd writes to stdin as one line. */
 static void read_revoked(char *out, size_t size)
 {
     size_t len = 0;
@@ -323,7 +324,8 @@ static void read_revoked(char *out, size_t size)
     out[strcspn(out, "\n")] = '\0';
 }
 
-/* Its end would be that of all certificates, and a new one has to come to all hosts by hand. */
+/* Warns if the CA expires soon or its replacement is unfinished. All certificates expire with the CA, and
+ * an operator must install a new CA on all hosts. */
 static void judge_authority(char *out, size_t size)
 {
     CLEANUP(buf_fini) struct buf ca = BUF_INIT;
@@ -352,7 +354,7 @@ int keep_certificates(void)
     int rc;
 
     read_revoked(revoked, sizeof revoked);
-    rc = pki_note_revoked(revoked, &e); /* its own may be among them: it was removed, and has come again */
+    rc = pki_note_revoked(revoked, &e); /* may include this host's, if it was removed and re-added */
     rc = rc == RC_OK ? renew_own(result, &e) : rc;
     rc = rc == RC_OK ? pki_refuse_revoked(result, &e) : rc;
     if (rc != RC_OK) {
@@ -372,10 +374,11 @@ int keep_certificates(void)
 
 /* ---- the action `issue` ---- */
 
-/* What makes hosts one cluster's: corosync's key, and certificates of the cluster's authorities. */
+/* Issues the credentials that a cluster's hosts share: the corosync key, and certificates from the
+ * cluster's CA. */
 
-#define KEY_SIZE  256 /* as corosync-keygen makes it */
-#define NAMES_MAX 16  /* of one host, beside its own */
+#define KEY_SIZE  256 /* the size that corosync-keygen uses */
+#define NAMES_MAX 16  /* addresses per host, besides its name */
 
 static int put_authkey(bool fresh, struct json_object *result, struct err *err)
 {
@@ -409,7 +412,7 @@ static int read_pem(const char *path, char **text, struct err *err)
     return rc;
 }
 
-/* One host's part of `pki`. */
+/* Issues one host's certificate, and adds it to the reply's `pki` object. */
 static int put_host(const struct pki_pair *ca, struct json_object *host, struct json_object *all,
                     struct err *err)
 {
@@ -470,7 +473,7 @@ int issue(struct json_object *request, struct json_object *result, struct err *e
 
 /* ---- the action `site-key` ---- */
 
-/* What another cluster needs to know this one, and to be accepted by it. */
+/* Returns the CA fingerprint that identifies this cluster to another site, and a secret for pairing. */
 
 #define SECRET_BYTES 16
 #define HASH_BYTES   32
@@ -485,7 +488,7 @@ static void put_hex(struct json_object *o, const char *key, const unsigned char 
     put_text(o, key, text);
 }
 
-/* A new one, and its hash, which is all that this cluster keeps of it. */
+/* Generates a pairing secret and its hash. The cluster stores only the hash. */
 static int put_secret(struct json_object *result, struct err *err)
 {
     unsigned char made[SECRET_BYTES], hash[HASH_BYTES];

@@ -1,4 +1,4 @@
-/* configure.c - makes this host one of a cluster. */
+/* configure.c - configures this host as a cluster node: AppArmor, firewall, corosync and services. */
 #include "host/configure.h"
 
 #include <arpa/inet.h>
@@ -65,11 +65,11 @@ bool configure_is(const char *program, const char *verb, const char *what)
 #define RULES_MAX (1 << 20)
 
 const struct apparmor_rule apparmor_rules[] = {
-    /* libvirt builds a VM's profile before it knows what its images are called */
+    /* libvirt builds a VM's profile before it knows the names of the VM's images */
     {FOLDER "usr.lib.libvirt.virt-aa-helper", FOLDER "local/usr.lib.libvirt.virt-aa-helper",
      "/var/lib/clusterd/volumes/** r,"},
     {FOLDER "usr.sbin.libvirtd", FOLDER "local/abstractions/libvirt-qemu", "/run/clusterd/tpm/*.sock rw,"},
-    /* what QEMU puts aside while a VM is replicated, and the socket through which it is read */
+    /* QEMU's scratch files for replication, and the socket through which the disks are read */
     {FOLDER "usr.sbin.libvirtd", FOLDER "local/abstractions/libvirt-qemu",
      "/var/lib/clusterd/volumes/*/.clusterd/replica/** rwk,"},
     {FOLDER "usr.sbin.libvirtd", FOLDER "local/abstractions/libvirt-qemu", "/run/clusterd/replica/** rw,"},
@@ -107,7 +107,7 @@ static int add_rule(const struct apparmor_rule *r, struct err *err)
     return rc;
 }
 
-/* AppArmor lets libvirt read the images of VMs, and QEMU reach their TPMs. */
+/* Adds the missing AppArmor rules and reloads the affected profiles. */
 static int configure_apparmor(struct json_object *result, struct err *err)
 {
     int rc = RC_OK;
@@ -137,10 +137,10 @@ static int configure_apparmor(struct json_object *result, struct err *err)
 
 /* ---- firewalls ---- */
 
-/* Ufw and firewalld let in what the other hosts of the cluster send. */
+/* The ports that ufw or firewalld must open for the other hosts of the cluster. */
 
 static const struct {
-    const char *protocol, *from, *to, *what; /* to "": it is one port */
+    const char *protocol, *from, *to, *what; /* to is "" for a single port */
 } openings[] = {
     {"udp", "5405", "5412", "corosync"},
     {"tcp", "16514", "", "libvirt"},
@@ -158,7 +158,7 @@ static int open_ufw(const char *address, unsigned i, struct err *err)
                          err);
 }
 
-/* Now, and after the next start. */
+/* Adds the rule to both the permanent and the runtime configuration. */
 static int open_firewalld(const char *address, unsigned i, struct err *err)
 {
     char rule[256];
@@ -175,7 +175,7 @@ static int open_firewalld(const char *address, unsigned i, struct err *err)
                        : configure_run((const char *const[]){"firewall-cmd", "--quiet", rule, NULL}, err);
 }
 
-/* Its unit is active wherever it is installed; whether it filters, its own file says. */
+/* ufw's unit is active wherever ufw is installed, so only ufw.conf shows whether it filters. */
 static bool runs_ufw(void)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -204,8 +204,9 @@ static const uint8_t *bytes_of(const struct sockaddr *a, int family)
                              : (const uint8_t *)&((const struct sockaddr_in6 *)(const void *)a)->sin6_addr;
 }
 
-/* The network that this host shares with the address, so that hosts that come later get in as well: all three
- * ask for a proof. Without any it is the address itself. */
+/* Gets the local subnet that contains `address`, or the address itself if there is none. Opening the whole
+ * subnet also admits hosts that join later, and is safe because all three services authenticate their
+ * peers. */
 static bool network_of(const char *address, char *out, size_t size)
 {
     int family = strchr(address, ':') != NULL ? AF_INET6 : AF_INET;
@@ -239,7 +240,7 @@ static bool network_of(const char *address, char *out, size_t size)
     return true;
 }
 
-/* All networks of the peers, each once. */
+/* Collects the distinct subnets of all peers as keys of `networks`. */
 static int read_peers(struct json_object *peers, struct json_object *networks, struct err *err)
 {
     for (size_t i = 0; i < json_object_array_length(peers); i++) {
@@ -271,7 +272,7 @@ static int open_for(const struct firewall *f, struct json_object *networks, stru
     return rc;
 }
 
-/* Lets the peers in, where ufw or firewalld runs. */
+/* Opens the cluster's ports to the peers, if ufw or firewalld is running. */
 static int configure_firewall(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct json_object *peers = get_json(request, "peers");
@@ -294,7 +295,7 @@ static int configure_firewall(struct json_object *request, struct json_object *r
 
 /* ---- corosync's configuration and key ---- */
 
-/* Whether the host has a cluster's configuration; one of another cluster is refused. */
+/* Sets *member if the host already has a cluster's corosync.conf. Refuses a member of another cluster. */
 static int check_membership(const char *cluster, bool *member, struct err *err)
 {
     struct corosync_conf *conf = calloc(1, sizeof *conf);
@@ -317,7 +318,7 @@ static int check_membership(const char *cluster, bool *member, struct err *err)
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
-/* The host's own key; a member that has another one belongs to another cluster of the same name. */
+/* Installs the corosync key. A member with a different key belongs to another cluster of the same name. */
 static int put_key(const char *base64, bool member, bool *changed, struct err *err)
 {
     gnutls_datum_t in = {(unsigned char *)(uintptr_t)base64, (unsigned)strlen(base64)}, key = {NULL, 0};
@@ -342,7 +343,7 @@ static int put_key(const char *base64, bool member, bool *changed, struct err *e
     return rc;
 }
 
-/* Refuses a host that belongs to another cluster, before anything of it is changed. */
+/* Refuses a host that belongs to another cluster, before anything is changed. */
 static int configure_allowed(struct json_object *request, struct err *err)
 {
     const char *cluster = get_text(request, "cluster");
@@ -352,8 +353,8 @@ static int configure_allowed(struct json_object *request, struct err *err)
                            : check_membership(cluster, &member, err);
 }
 
-/* Gives this cluster's configuration and key to a host that is no member yet;
- * *changed: corosync has to read them. */
+/* Installs the cluster's corosync.conf and key on a host that is not yet a member. Sets *changed if
+ * corosync must be restarted. */
 static int configure_corosync(struct json_object *request, struct json_object *result, bool *changed,
                               struct err *err)
 {
@@ -367,7 +368,7 @@ static int configure_corosync(struct json_object *request, struct json_object *r
     if (rc == RC_OK && *changed) {
         configure_done(result, "installed the cluster's corosync key as " COROSYNC_KEY);
     }
-    if (rc == RC_OK && conf != NULL && !member) { /* a member's own is clusterd's, and the operator's */
+    if (rc == RC_OK && conf != NULL && !member) { /* clusterd and the operator own a member's file */
         rc = files_replace(COROSYNC_CONF, conf, strlen(conf), 0644, err);
         *changed = true;
         if (rc == RC_OK) {
@@ -377,14 +378,14 @@ static int configure_corosync(struct json_object *request, struct json_object *r
     return rc;
 }
 
-/* ---- services that must run, and one that must not ---- */
+/* ---- services ---- */
 
 static int systemctl(const char *verb, const char *unit, struct err *err)
 {
     return configure_run((const char *const[]){"systemctl", verb, unit, NULL}, err);
 }
 
-/* Enabled, and running now. */
+/* Enables the unit and starts it. */
 static int start_unit(const char *unit, struct json_object *result, struct err *err)
 {
     bool enabled = configure_is("systemctl", "is-enabled", unit),
@@ -400,7 +401,8 @@ static int start_unit(const char *unit, struct json_object *result, struct err *
     return rc;
 }
 
-/* At a shutdown it would end the VMs that are to leave. Stopped now, it would end them now. */
+/* libvirt-guests would stop the VMs at shutdown, before they can migrate. The unit is only disabled,
+ * because stopping it would stop the VMs now. */
 static int disable_guests(struct json_object *result, struct err *err)
 {
     int rc = RC_OK;
@@ -433,14 +435,14 @@ static int start_corosync(bool changed, struct json_object *result, struct err *
 {
     int rc = start_unit("corosync.service", result, err);
 
-    if (changed) { /* it may run with its distribution's sample, or have failed for lack of a key */
+    if (changed) { /* it may be running with the sample config, or have failed without a key */
         rc = systemctl("restart", "corosync.service", err);
         err_hint(err, rc == RC_OK ? "" : "check the log on that host: journalctl -b -u corosync");
     }
     return rc;
 }
 
-/* It looks for hooks, such as clusterd's, only when it starts; its VMs run on. */
+/* libvirt finds hooks, such as clusterd's, only at startup. A restart does not affect running VMs. */
 static int restart_libvirt(struct err *err)
 {
     return systemctl("try-restart",
@@ -449,7 +451,7 @@ static int restart_libvirt(struct err *err)
                      err);
 }
 
-/* libvirt, corosync and clusterd run, now and after a boot, and nothing else stops VMs. */
+/* Starts and enables libvirt, corosync and clusterd, and disables libvirt-guests. */
 static int configure_services(struct json_object *result, bool changed, struct err *err)
 {
     const char *libvirt =
@@ -475,8 +477,8 @@ static int configure_services(struct json_object *result, bool changed, struct e
 
 /* ---- the action ---- */
 
-/* Whoever has no certificate yet migrates over SSH; so the cluster's own configuration comes last but for
- * what starts it, and a host that has it has all the rest. */
+/* The corosync configuration is written last, just before the services start. Every member is therefore
+ * fully configured; without its certificate, it would migrate over SSH. */
 int configure(struct json_object *request, struct json_object *result, struct err *err)
 {
     bool changed = false;

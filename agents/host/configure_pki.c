@@ -1,4 +1,4 @@
-/* configure_pki.c - the host's certificates, where clusterd, libvirt and QEMU look for them. */
+/* configure_pki.c - installs the host's certificates where clusterd, libvirt and QEMU expect them. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <grp.h>
@@ -18,13 +18,13 @@
 #include "pki/revoke.h"
 
 #define QEMU_DIR      "/etc/pki/qemu"
-#define PEM_MAX       (1 << 20) /* a list of revoked ones may be long */
+#define PEM_MAX       (1 << 20) /* a revocation list can be long */
 #define OTHER         PKI_OTHER_CA
-#define RENEW_PERCENT 50 /* of its time is left: years for whoever has to help */
+#define RENEW_PERCENT 50 /* of the lifetime remaining; leaves years to fix a failed renewal */
 
 /* ---- libvirt's TLS listener ---- */
 
-/* Libvirtd, or virtproxyd where its distribution has split it, takes TLS. */
+/* Timeout for a test connection to libvirtd, or to virtproxyd where libvirt runs as modular daemons. */
 
 #define TRY_MS 20000
 
@@ -41,8 +41,9 @@ static int systemctl(const char *const *words, struct err *err)
 #define SYSTEMCTL(err, ...) systemctl((const char *const[]){__VA_ARGS__, NULL}, err)
 
 /*
- * systemd gives a running service no further socket, and any client would start the service again at once: so
- * its sockets rest for that moment, too. VMs do not notice.
+ * Enables and starts the daemon's TLS socket. systemd cannot add a socket to a running service, and any
+ * client would restart the service immediately, so its other sockets are stopped briefly too. VMs are not
+ * affected.
  */
 static int listen_tls(const char *daemon, struct err *err)
 {
@@ -70,7 +71,7 @@ static const char *tls_daemon(void)
     return configure_is("systemctl", "is-enabled", "virtproxyd.socket") ? "virtproxyd" : "libvirtd";
 }
 
-/* 1: libvirt is starting, saving or migrating a VM. */
+/* Returns 1 if libvirt is starting, saving or migrating a VM. */
 static int has_jobs(void)
 {
     virConnectPtr conn = NULL;
@@ -108,8 +109,8 @@ void pki_keep_listening(struct json_object *result, char *trouble, size_t size)
     if (configure_is("systemctl", "is-active", tls)) {
         return;
     }
-    /* This restarts libvirt: not during a job, nor if the operator has disabled the socket or stopped
-     * libvirt. */
+    /* Starting the socket restarts libvirt. Do not do that during a job, or if the operator has disabled
+     * the socket or stopped libvirt. */
     if (configure_is("systemctl", "is-enabled", tls) &&
         (configure_is("systemctl", "is-failed", tls) || configure_is("systemctl", "is-active", service)) &&
         bounded_ask(has_jobs, TRY_MS, &unused) == 0 && listen_tls(daemon, NULL) == RC_OK &&
@@ -138,7 +139,7 @@ static int try_uri(void)
     return rc == RC_OK ? 0 : 1;
 }
 
-/* As the other hosts will: by TLS, at the first IP address that the certificate is for. */
+/* Tests a TLS connection to the first IP address in the certificate, as the other hosts will connect. */
 static int try_address(const char *cert, struct err *err)
 {
     unsigned char bytes[sizeof(struct in6_addr)];
@@ -167,9 +168,8 @@ static int try_address(const char *cert, struct err *err)
 }
 
 /*
- * Has libvirt listen for TLS, now and after a boot, and read its files again if they have changed; VMs run
- * on. Then it is tried at an address of the certificate. Where there is no systemd, whoever starts libvirtd
- * sees to the first.
+ * Makes libvirt listen for TLS, now and after a reboot, and reload its certificates if they have changed.
+ * VMs keep running. Then tests the connection. Without systemd, the operator must enable the listener.
  */
 static int tls_serve(const char *cert, bool changed, struct json_object *result, struct err *err)
 {
@@ -202,8 +202,8 @@ static int tls_serve(const char *cert, bool changed, struct json_object *result,
 
 enum kind { CA, CERT, KEY };
 
-/* The defaults of libvirt and QEMU: libvirtd reads only these anew while it runs. A key comes after its
- * certificate. */
+/* The default paths of libvirt and QEMU; a running libvirtd reloads only these. Each key must follow its
+ * certificate in this table. */
 static const struct place {
     const char *folder, *file;
     enum pki_part part;
@@ -222,7 +222,7 @@ static const struct place {
 };
 #define PLACES (sizeof places / sizeof *places)
 
-/* A place's file, whole; NULL: there is none, or it cannot be read. Owned by the caller. */
+/* Returns the contents of a file, owned by the caller, or NULL if it is missing or unreadable. */
 static char *read_pem(const char *folder, const char *file)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -232,7 +232,7 @@ static char *read_pem(const char *folder, const char *file)
     return files_read(path, PEM_MAX, &b, NULL) == RC_OK ? strdup((const char *)b.data) : NULL;
 }
 
-/* A key that lies there without a certificate is ours if clusterd has it, too. */
+/* True if the key matches clusterd's own copy. This identifies a key that has no certificate next to it. */
 static bool is_own_key(const char *text, enum pki_part part)
 {
     char *all = read_pem(PKI_DIR, "host.key"), *own = all != NULL ? pki_part(all, part) : NULL;
@@ -243,7 +243,8 @@ static bool is_own_key(const char *text, enum pki_part part)
     return is;
 }
 
-/* Whether somebody else's file lies there. *certified: the place before has a certificate. */
+/* True if the file exists and is not from clusterd. *certified carries over whether the previous table
+ * entry was an existing certificate. */
 static bool is_foreign(const struct place *p, bool *certified)
 {
     char path[256], *text = read_pem(p->folder, p->file);
@@ -273,7 +274,7 @@ void pki_qemu_folder(char *out, size_t size)
                                                                    : QEMU_DIR);
 }
 
-/* The first path with somebody else's files; false: there is none. */
+/* Finds the first certificate file or directory that is not from clusterd. Returns false if there is none. */
 static bool find_foreign(char *path, size_t size)
 {
     bool certified = false;
@@ -288,7 +289,7 @@ static bool find_foreign(char *path, size_t size)
     return access(path, F_OK) == 0 && strcmp(path, QEMU_DIR) != 0;
 }
 
-/* Writes the file unless it is so already. */
+/* Writes the file and sets its mode and group, unless they are already correct. */
 static int put(const char *folder, const char *file, const char *text, mode_t mode, gid_t group,
                bool *changed, struct err *err)
 {
@@ -310,11 +311,11 @@ static int put(const char *folder, const char *file, const char *text, mode_t mo
     return rc;
 }
 
-/* QEMU reads its key as the group that libvirt gives it. */
+/* Returns the group that libvirt runs QEMU as. That group must be able to read QEMU's key. */
 static gid_t qemu_group(void)
 {
     static const char *const key[] = {"group", NULL};
-    const char *names[] = {NULL, "libvirt-qemu", "qemu"}; /* Debian's default, Fedora's */
+    const char *names[] = {NULL, "libvirt-qemu", "qemu"}; /* defaults on Debian and Fedora */
     AUTO_JSON struct json_object *set = json_object_new_object();
     struct json_object *own = NULL;
     gid_t id = 0;
@@ -337,7 +338,8 @@ static gid_t qemu_group(void)
     return id;
 }
 
-/* What is trusted: the cluster's authority, and the other one while there are two. Owned by the caller. */
+/* Returns the trusted CA certificates: the cluster's, plus the second one during a CA replacement. The
+ * caller owns the result. */
 static char *trusted(const char *ca, enum pki_part part)
 {
     char *other = read_pem(PKI_DIR, OTHER), *own = pki_part(ca, part), *also = NULL, *both = NULL;
@@ -370,7 +372,7 @@ static int fill(const struct place *p, const struct pki_pair *ca, const struct p
     return rc;
 }
 
-/* Any will do. */
+/* Creates Diffie-Hellman parameters for QEMU. An existing file is kept, whatever it contains. */
 static int put_dh_params(bool *changed, struct err *err)
 {
     static const char folder[] = QEMU_DIR, file[] = "dh-params.pem";
@@ -387,7 +389,8 @@ static void read_own(struct pki_pair *host)
     *host = (struct pki_pair){read_pem(PKI_DIR, "host.pem"), read_pem(PKI_DIR, "host.key")};
 }
 
-/* The authority that was announced takes over: the one before is trusted until all hosts have got so far. */
+/* If the announced second CA becomes the cluster's CA, keeps trusting the old one until all hosts have
+ * switched. */
 static int swap_authorities(const char *ca, bool *changed, struct err *err)
 {
     char *own = read_pem(PKI_DIR, "ca.pem"), *other = read_pem(PKI_DIR, OTHER);
@@ -400,7 +403,8 @@ static int swap_authorities(const char *ca, bool *changed, struct err *err)
     return rc;
 }
 
-/* host.pem comes last: whoever has it reaches the other hosts by TLS, and libvirt has read it. */
+/* Installs all files. host.pem is written last, because its presence makes this host use TLS, so libvirt
+ * must have loaded the certificate by then. */
 static int install(const struct pki_pair *ca, const struct pki_pair *host, bool fresh, const char *done,
                    struct json_object *result, struct err *err)
 {
@@ -424,7 +428,7 @@ static int install(const struct pki_pair *ca, const struct pki_pair *host, bool 
     return rc;
 }
 
-/* ---- those that count no more ---- */
+/* ---- revoked certificates ---- */
 
 int pki_note_revoked(const char *list, struct err *err)
 {
@@ -455,7 +459,7 @@ static int put_crls(const struct pki_pair *ca, const char *list, bool *changed, 
 
 int pki_refuse_revoked(struct json_object *result, struct err *err)
 {
-    static const char done[] = "refused"; /* what was revoked at the last time, and by which authority */
+    static const char done[] = "refused"; /* records the last applied list and its CA */
     struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")};
     char *host = read_pem(PKI_DIR, "host.pem"), *list = read_pem(PKI_DIR, "revoked"), by[PKI_FINGERPRINT];
     char *was = read_pem(PKI_DIR, done), *now = NULL;
@@ -479,7 +483,7 @@ int pki_refuse_revoked(struct json_object *result, struct err *err)
     return rc;
 }
 
-/* ---- this host's ---- */
+/* ---- this host's certificate ---- */
 
 static bool is_revoked(const char *cert)
 {
@@ -506,9 +510,9 @@ static bool is_enough(const char *ca, const struct pki_pair *own, const struct p
 }
 
 /*
- * Puts the host's certificate into its places, and has libvirt use it. One that the host has from the same
- * authority stays if it is for the same names and no more than half its time is over. Somebody else's files
- * stay as they are, with a note. ca->key may be NULL.
+ * Installs the host's certificate and makes libvirt use it. Keeps an existing certificate from the same CA
+ * if it covers the same names and at least half of its lifetime remains. If certificates from elsewhere
+ * exist, changes nothing and adds a note. ca->key may be NULL.
  */
 static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered, struct json_object *result,
                        struct err *err)
@@ -546,7 +550,8 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
         rc = err_set(err, RC_NOT_FOUND, "'" PKI_DIR "/ca.%s' is missing", ca.cert == NULL ? "pem" : "key");
         err_hint(err, "copy the file from another node of the cluster, and make it readable only by root");
     }
-    /* A clock that is wrong by years, as after a dead battery, says nothing of a certificate's time. */
+    /* Skip the renewal if the clock is off by years, as after a dead battery, because expiry cannot be
+     * judged. */
     if (rc == RC_OK && own.cert != NULL && pki_left(ca.cert) >= 1 && pki_left(ca.cert) <= 100) {
         rc = pki_issue(&ca, name, addresses, n, &fresh, err);
         if (rc == RC_OK && !is_enough(ca.cert, &own, &fresh)) {
@@ -559,8 +564,9 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
     return rc;
 }
 
-/* "": the cluster's own authority is the only one again. It takes the other's place first, so that whoever is
- * interrupted has something left to repeat. */
+/* Trusts the CA `other` in addition to the cluster's. With "", trusts only the cluster's CA again. The
+ * second CA's file is then overwritten first and deleted last, so an interrupted run still shows as
+ * unfinished. */
 static int trust(const char *other, struct json_object *result, struct err *err)
 {
     struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), NULL}, own;
@@ -577,7 +583,7 @@ static int trust(const char *other, struct json_object *result, struct err *err)
                                : "libvirt and QEMU now also trust the new certificate authority (CA)",
                            result, err)
                  : rc;
-        rc = rc == RC_OK ? pki_refuse_revoked(result, err) : rc; /* as the present authority says it */
+        rc = rc == RC_OK ? pki_refuse_revoked(result, err) : rc; /* signs the list with the current CA */
         if (rc == RC_OK && one && unlink(PKI_DIR "/" OTHER) != 0) {
             rc = err_set(err, RC_IO, "cannot remove '" PKI_DIR "/" OTHER "': %s", strerror(errno));
         }

@@ -10,7 +10,7 @@
 
 #define DEPTH_MAX 8
 
-/* Where we are while the lines go by. */
+/* The stack of sections that enclose the current line. */
 struct place {
     char section[DEPTH_MAX][32];
     unsigned depth;

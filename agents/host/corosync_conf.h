@@ -1,6 +1,4 @@
-/*
- * corosync_conf.h - what a corosync.conf says of the cluster: its name and its nodes.
- */
+/* corosync_conf.h - parses the cluster's name, nodes and token timeout from corosync.conf. */
 #ifndef CLUSTERD_AGENTS_HOST_COROSYNC_CONF_H
 #define CLUSTERD_AGENTS_HOST_COROSYNC_CONF_H
 
@@ -13,27 +11,28 @@
 #define COROSYNC_KEY   COROSYNC_DIR "/authkey"
 #define COROSYNC_NODES 64
 #define COROSYNC_LINKS 8
-#define COROSYNC_MAX   (1 << 20) /* bytes of the file */
+#define COROSYNC_MAX   (1 << 20) /* maximum file size in bytes */
 
 struct corosync_node {
     char name[NAME_SIZE];
     unsigned id;
-    char address[COROSYNC_LINKS][64]; /* of each link; a link that it lacks is empty */
+    char address[COROSYNC_LINKS][64]; /* one per link; empty for an unused link */
 };
 
 struct corosync_conf {
     char cluster[256];
-    char ignored[256];     /* settings of links that stand in totem itself, where corosync passes them over */
-    unsigned token, slope; /* in ms: its time-out with two nodes, and what each further node adds */
+    char ignored[256];     /* link settings placed directly in totem, where corosync ignores them */
+    unsigned token, slope; /* ms: token timeout for two nodes, and increase per further node */
     unsigned nodes;
     struct corosync_node node[COROSYNC_NODES];
 };
 
-/* Reads what is there; anything else in the text is passed over. */
+/* Parses the known settings from `text` and ignores everything else. */
 void corosync_conf_read(const char *text, struct corosync_conf *out);
 /*
- * Whether it makes this host no node of a cluster: it has no nodes, or they are at loopback addresses, as in
- * the samples of distributions; or this host is none of them, as after `node remove`.
+ * True if the configuration does not make this host a cluster node. It then has no nodes, has only
+ * loopback addresses (like the distributions' samples), or does not list this host (as after `node
+ * remove`).
  */
 bool corosync_conf_is_free(const struct corosync_conf *conf);
 

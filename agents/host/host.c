@@ -1,4 +1,4 @@
-/* host.c - the program's frame: a request in, one action, an answer out. */
+/* host.c - main() of the program `host`: reads a request, runs one action and prints the answer. */
 #include "host/host.h"
 
 #include <fcntl.h>
@@ -17,12 +17,13 @@
 #define LOCK_WAIT_S  30
 #define LOCK_TRIES_S 10 /* per second */
 
-/* `configure` continues on a host after `cluster setup` was interrupted, so a repeated setup must wait for
- * it. A probe listens on corosync's port: a corosync that started meanwhile would run without any link. */
+/* The actions and their locks. `configure` keeps running on a host after `cluster setup` was interrupted,
+ * so a repeated setup must wait for it. A probe listens on corosync's port, so a corosync that started
+ * meanwhile would run without any link. */
 static const struct action {
     const char *name;
     int (*run)(struct json_object *request, struct json_object *result, struct err *err);
-    short lock; /* F_UNLCK: it takes no lock */
+    short lock; /* F_UNLCK for no lock */
 } actions[] = {
     {"inspect", inspect, F_RDLCK},           {"probe", probe, F_RDLCK},
     {"configure", configure, F_WRLCK},       {"issue", issue, F_UNLCK},
@@ -66,7 +67,7 @@ int print_json(struct json_object *value)
     return fflush(stdout) == 0 ? 0 : 1;
 }
 
-/* All of standard input as an object, owned by the caller; NULL: err says why. */
+/* Parses stdin as a JSON object, which the caller owns. Returns NULL and sets err on failure. */
 static struct json_object *read_request(struct err *err)
 {
     struct json_tokener *t = json_tokener_new();

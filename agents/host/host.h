@@ -1,15 +1,15 @@
 /*
- * host.h - the program `host`: what one host says of itself, and what is done to it, for `clusterctl
- * validate`, `cluster setup` and `cluster join`.
+ * host.h - the helper program `host`, which inspects and configures one host for `clusterctl validate`,
+ * `cluster setup` and `cluster join`.
  *
  *     host ACTION <REQUEST >ANSWER
  *
- * Both are one JSON object; the answer is {"rc": 0, "result": {…}} or {"rc": …, "error": {…}}, as clusterd's
- * are (docs/formats.md). clusterctl runs it here, over SSH as `clusterctl _host ACTION`, and through clusterd
- * on the nodes of its own cluster (cli/host/ask.h).
+ * The request and the answer are each one JSON object. Like clusterd's replies, the answer is {"rc": 0,
+ * "result": {…}} or {"rc": …, "error": {…}} (docs/formats.md). clusterctl runs the program locally, over
+ * SSH as `clusterctl _host ACTION`, or through clusterd on the nodes of its own cluster (cli/host/ask.h).
  *
- * To add a topic to what is looked at: its function in one of the files inspect*.c, its row in inspect.c, and
- * what is made of it in cli/validate/judge_TOPIC.c.
+ * To add an inspection topic, write its function in one of the inspect*.c files, add a row to the table in
+ * inspect.c, and evaluate its facts in cli/validate/judge_TOPIC.c.
  */
 #ifndef CLUSTERD_AGENTS_HOST_H
 #define CLUSTERD_AGENTS_HOST_H
@@ -25,53 +25,55 @@ int inspect(struct json_object *request, struct json_object *result, struct err 
 int probe(struct json_object *request, struct json_object *result, struct err *err);
 int configure(struct json_object *request, struct json_object *result, struct err *err);
 /*
- * Makes what `configure` gives to the hosts of a cluster, and writes nothing:
- * {"cluster": NAME, "new_key": BOOL, "new_ca": BOOL, "hosts": [{"name", "addresses": […]}…]}:
- * {"authkey": BASE64, "pki": {NAME: {"ca", "ca_key", "cert", "key"}…}}
- * A key and authorities (CAs) that are not to be new are this host's own.
+ * Generates the keys and certificates that `configure` installs. Writes no file.
+ * - Request: {"cluster": NAME, "new_key": BOOL, "new_ca": BOOL, "hosts": [{"name", "addresses": […]}…]}
+ * - Result: {"authkey": BASE64, "pki": {NAME: {"ca", "ca_key", "cert", "key"}…}}
+ *
+ * Without new_key or new_ca, this host's existing corosync key or CA is used.
  */
 int issue(struct json_object *request, struct json_object *result, struct err *err);
-/* {}: {"agents": [NAME…]}; {"agent": NAME}: {"metadata": XML} (OCF's). For `clusterctl fence`. */
+/* List or describe agents, as for `clusterctl fence`. The request {} returns {"agents": [NAME…]}, and
+ * {"agent": NAME} returns {"metadata": XML} in the OCF format. */
 int fence_agents(struct json_object *request, struct json_object *result, struct err *err);
 int ocf_agents(struct json_object *request, struct json_object *result, struct err *err);
-/* {}: {"authority": HEX, "secret", "hash": HEX, "firewalls": […]}: this cluster's authority as other sites
- * know it, and a new secret for one of them (docs/replicas.md). */
+/* Returns {"authority": HEX, "secret", "hash": HEX, "firewalls": […]}: the CA fingerprint that identifies
+ * this cluster to other sites, and a new secret for pairing with one of them (docs/replicas.md). */
 int site_key(struct json_object *request, struct json_object *result, struct err *err);
 /*
- * A16: watches the volumes for some seconds for signs that absent nodes are alive, and changes nothing.
- * {"nodes": [NAME…], "volumes": [{"name", "source", "images": [PATH below the source…]}…]}:
- * {"signs": [{"kind": "stamp"|"disk-lock", "node", "volume"} or {"kind": "image-lock", "image", "volume"}…],
- *  "unread": [VOLUME…]}
+ * Watches the volumes for a few seconds for signs that absent nodes are alive (A16). Changes nothing.
+ * - Request: {"nodes": [NAME…], "volumes": [{"name", "source", "images": [PATH below the source…]}…]}
+ * - Result: {"signs": [{"kind": "stamp"|"disk-lock", "node", "volume"} or {"kind": "image-lock", "image",
+ *   "volume"}…], "unread": [VOLUME…]}
  */
 int life(struct json_object *request, struct json_object *result, struct err *err);
-/* `host renew`, which runs at each start of clusterd: no request, and texts for the log. Returns
- * the exit status. */
+/* `host renew` renews this host's certificate at each start of clusterd. It reads no request and prints
+ * messages for the log. Returns the exit status. */
 int renew(void);
 /*
- * `host certificates`, once a day by clusterd: renews this host's certificate where that is due, and has
- * those refused whose serial numbers stand in the first line of its input. It prints `serials: …`, this
- * host's own, and `trouble: …`, the first thing that is wrong; as agents do.
+ * clusterd runs `host certificates` periodically. It renews this host's certificate if that is due, and
+ * revokes the serial numbers in the first line of stdin. Like an agent, it prints key-value lines:
+ * `serials: …` for this host's serial numbers, and `trouble: …` for the first problem.
  */
 int keep_certificates(void);
 /*
- * `host check-libvirtd` and `host restart-libvirtd`, by clusterd while its inventories fail. They print
- * `trouble: …` for people, and `libvirtd: VERDICT`:
- *   ok         it responds
- *   left       a restart cannot help, or is not wanted
- *   hung       a restart may help; only check-libvirtd says this
- *   restarted  it responds after a restart
- *   failed     it does not
+ * clusterd runs `host check-libvirtd` and `host restart-libvirtd` while it cannot list the VMs. Both print
+ * `trouble: …` for the operator, and `libvirtd: VERDICT`:
+ * - ok: libvirtd responds;
+ * - left: a restart cannot help, or is not wanted;
+ * - hung: a restart may help (only from check-libvirtd);
+ * - restarted: libvirtd responds after a restart;
+ * - failed: libvirtd still does not respond after a restart.
  */
 int check_libvirtd(bool may_restart);
-/* `host power-off` and `host wake-on-lan`, which reads a MAC address; by clusterd, to save power (N7). They
- * return the exit status. */
+/* clusterd runs `host power-off` and `host wake-on-lan` for power saving (N7). wake_on_lan() reads a MAC
+ * address from stdin. Both return the exit status. */
 int power_off(void);
 int wake_on_lan(void);
 
 /*
- * A topic of `inspect`: fills its object with facts, not with opinions. It only looks: nothing that a VM or a
- * volume would notice. It runs in a child with a deadline, so it may hang. All topics are
- * looked at at the same time.
+ * The topics of `inspect`. Each fills `facts` with observations and leaves their evaluation to clusterctl.
+ * A topic must not affect any VM or volume. All topics run in parallel, each in a child process with a
+ * deadline, so a topic may hang.
  */
 void inspect_processors(struct json_object *request, struct json_object *facts);
 void inspect_memory(struct json_object *request, struct json_object *facts);
@@ -85,17 +87,18 @@ void inspect_witness(struct json_object *request, struct json_object *facts);
 void inspect_timing(struct json_object *request, struct json_object *facts);
 void inspect_available(struct json_object *request, struct json_object *facts);
 
-/* The images below a directory that other users can read, by the cause: {"mode" or "owner": {"files": COUNT,
- * "example": PATH, "uid": the example's owner}}. The search stops after 2 s. Owned by the caller. */
+/* Counts the images below a directory that other users can read, grouped by cause: {"mode" or "owner":
+ * {"files": COUNT, "example": PATH, "uid": the example's owner}}. The search stops after 2 s. The caller
+ * owns the result. */
 struct json_object *inspect_exposure(const char *volume);
 
-/* Whether something that was installed waits for a reboot. kernel: the release that is running. */
+/* True if an installed update needs a reboot. `kernel` is the release of the running kernel. */
 bool is_reboot_due(const char *kernel);
 
-/* All members of another object. */
+/* Copies all members of `from` into `o`. */
 void put_all(struct json_object *o, struct json_object *from);
 
-/* Who keeps packets out here: names of "firewalld", "ufw", "nftables", "iptables". */
+/* Lists the active firewalls, out of "firewalld", "ufw", "nftables" and "iptables". */
 struct json_object *network_firewalls(void);
 
 /* Prints the value on standard output, for read_child(), and releases it. Returns the child's exit status. */

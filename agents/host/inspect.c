@@ -25,7 +25,7 @@
 
 /* ---- name and versions ---- */
 
-/* The first thing in a program's line that looks like a version. */
+/* Stores the first version number found in a line of a program's output. */
 static void put_version(struct json_object *facts, const char *key, const char *line)
 {
     size_t at = strcspn(line, "0123456789");
@@ -49,7 +49,8 @@ static bool is_installed(const char *program)
     return false;
 }
 
-/* Of the first of these programs that is there; "": it is, and says nothing in time. */
+/* Stores the version of the first of these programs that is installed, or "" if it does not answer in
+ * time. */
 static void put_program(struct json_object *facts, const char *key, const char *const *programs,
                         const char *option)
 {
@@ -75,7 +76,7 @@ static void put_qemu(struct json_object *facts, const char *architecture)
     put_program(facts, "qemu", (const char *const[]){name, "/usr/libexec/qemu-kvm", NULL}, "--version");
 }
 
-/* /vmlinuz leads to the newest kernel. */
+/* /vmlinuz is a link to the newest installed kernel. */
 bool is_reboot_due(const char *kernel)
 {
     char to[512];
@@ -149,7 +150,7 @@ static void inspect_system(struct json_object *request, struct json_object *fact
 
 #define NAME_BYTES 256
 
-/* As the source of a migration by name is told it: virGetHostname() of libvirt. */
+/* Returns the name that libvirt gives a migration source, following libvirt's virGetHostname(). */
 static const char *libvirt_name(const char *name, const struct addrinfo *found)
 {
     bool whole = strncmp(name, "localhost", strlen("localhost")) == 0 || strchr(name, '.') != NULL;
@@ -178,7 +179,7 @@ static void inspect_names(struct json_object *request, struct json_object *facts
         }
     }
     put_json(facts, "addresses", addresses);
-    /* with one, migrations go by address */
+    /* With a certificate, migrations use the address instead of the name. */
     put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
     if (found != NULL) {
         freeaddrinfo(found);
@@ -207,10 +208,7 @@ static void inspect_clocks(struct json_object *request, struct json_object *fact
 
 /* ---- watchdog devices ---- */
 
-/*
- * Hardware that resets a host that hangs. Only what sysfs says: to open such a device
- * arms it.
- */
+/* Watchdogs are inspected only through sysfs, because opening the device would arm it. */
 
 #define CLASS "/sys/class/watchdog"
 
@@ -222,7 +220,8 @@ static void put_line(struct json_object *o, const char *directory, const char *k
     put_text(o, key, read_line(path, line, sizeof line) ? line : NULL);
 }
 
-/* /dev/watchdog is a second name of watchdog0, unless a driver outside the class took the name first. */
+/* Adds a legacy watchdog. /dev/watchdog is normally an alias of watchdog0, unless a driver outside the
+ * watchdog class took the name first. */
 static void add_legacy(struct json_object *devices)
 {
     struct json_object *o;
@@ -249,7 +248,7 @@ static void add_member(struct json_object *devices, const char *name)
     (void)snprintf(directory, sizeof directory, CLASS "/%s", name);
     put_text(o, "device", name);
     put_line(o, directory, "identity");
-    put_line(o, directory, "state"); /* "active": somebody pets it */
+    put_line(o, directory, "state"); /* "active" if a process feeds it */
     put_line(o, directory, "timeout");
     put_line(o, directory, "nowayout");
     append_json(devices, o);
@@ -276,7 +275,7 @@ static void inspect_watchdog(struct json_object *request, struct json_object *fa
 
 /* ---- resources for a new cluster ---- */
 
-/* What the host has that a new cluster can use: for what `cluster setup` says at its end. */
+/* Lists the mounted network file systems. `cluster setup` suggests these resources when it finishes. */
 
 static void put_folders(struct json_object *facts)
 {
@@ -295,7 +294,7 @@ static void put_folders(struct json_object *facts)
     put_json(facts, "folders", list);
 }
 
-/* Where its BMC is in the network, as that says itself. */
+/* Stores the IP address that the host's BMC reports. */
 static void put_bmc(struct json_object *facts)
 {
     static const char *const ask[] = {
@@ -336,8 +335,8 @@ static void inspect_offers(struct json_object *request, struct json_object *fact
 
 /* ---- all topics ---- */
 
-#define TOPIC_MS    15000 /* a libvirtd or a storage that hangs costs no more; clusterd waits for 20 s */
-#define PROGRAMS_MS 12000 /* what one topic asks programs for: the rest of its facts still come in time */
+#define TOPIC_MS    15000 /* limit for a hung libvirtd or storage; clusterd waits 20 s */
+#define PROGRAMS_MS 12000 /* limit for a topic's programs, so its other facts arrive in time */
 #define FACTS_BYTES (1024 * 1024)
 
 static const struct topic {
@@ -356,7 +355,7 @@ static const struct topic {
 
 #define TOPICS (sizeof topics / sizeof *topics)
 
-/* What the child gets. */
+/* The arguments of run_topic(), which the child process inherits. */
 static const struct topic *topic;
 static struct json_object *asked;
 
@@ -364,14 +363,15 @@ static int run_topic(void)
 {
     struct json_object *facts = json_object_new_object();
 
-    /* All topics write at the same time, and are read one after the other. */
+    /* Enlarge the pipe, because all topics write simultaneously but are read one after another. */
     (void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, FACTS_BYTES);
     read_within(PROGRAMS_MS);
     topic->look(asked, facts);
     return print_json(facts);
 }
 
-/* What the child has said; a topic that does not answer has the member "error" alone. */
+/* Reads the facts from a topic's child process. If the child does not answer, the result has only the
+ * member "error". */
 static struct json_object *hear(struct bounded_child *child)
 {
     struct json_object *facts = read_child(child);
@@ -383,7 +383,7 @@ static struct json_object *hear(struct bounded_child *child)
     return facts;
 }
 
-/* "topics" of the request names them; without it all are looked at. */
+/* True if the request's "topics" lists this topic. Without that member, all topics are inspected. */
 static bool is_asked(struct json_object *request, const char *name)
 {
     struct json_object *names = get_json(request, "topics");

@@ -46,7 +46,7 @@ static struct json_object *add(struct search *s, const char *kind, const char *p
     return o;
 }
 
-/* Whether the cluster uses that path; with `below`, also if it uses a path inside it. */
+/* True if the cluster uses this path or, with `below`, a path inside it. */
 static bool is_used(const struct search *s, const char *path, bool below)
 {
     size_t len = strlen(path);
@@ -76,7 +76,7 @@ static int print_size(void)
                : 1;
 }
 
-/* 0 if the server does not respond. */
+/* Returns the size of a file system, or 0 if its server does not respond. */
 static int64_t size_of(const char *path)
 {
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
@@ -116,7 +116,7 @@ static struct json_object *read_json(const char *const *args)
     return read_program(args, &out) ? json_tokener_parse((const char *)out.data) : NULL;
 }
 
-/* Whether a device of lsblk's tree, or any device built on it, is mounted or used by the cluster. */
+/* True if a device in lsblk's tree, or any device built on it, is mounted or used by the cluster. */
 static bool is_busy(const struct search *s, struct json_object *device)
 {
     struct json_object *children = get_json(device, "children");
@@ -128,7 +128,8 @@ static bool is_busy(const struct search *s, struct json_object *device)
     return busy;
 }
 
-/* Cloned hosts have local groups with the same UUID, so the disk's WWN is part of the identity. */
+/* Finds unused LVM volume groups. Cloned hosts have local groups with the same UUID, so the disk's WWN is
+ * part of the identity. */
 static void find_groups(struct search *s, struct json_object *device, const char *wwn)
 {
     struct json_object *children = get_json(device, "children");
@@ -181,7 +182,7 @@ void inspect_available(struct json_object *request, struct json_object *facts)
     struct json_object *disks, *reports;
 
     if (s.used == NULL) {
-        return; /* a validation asks for all topics, but does not need this one */
+        return; /* validation requests all topics, but does not need this one */
     }
     s.found = json_object_new_array();
     find_mounts(&s);

@@ -24,11 +24,11 @@
 #include "host/read.h"
 #include "pki/pki.h"
 
-#define MARK_BLOCK 4096 /* clusterd/adapters/store/mark.c: two slots, each in a block of its own */
+#define MARK_BLOCK 4096 /* slot size in clusterd/adapters/store/mark.c */
 
 /* ---- addresses ---- */
 
-/* The interface of the default route; "": there is none. */
+/* Gets the interface of the default route, or "" if there is none. */
 static void default_interface(char out[IF_NAMESIZE])
 {
     AUTO_FCLOSE FILE *f = fopen("/proc/net/route", "re");
@@ -57,7 +57,7 @@ static unsigned prefix_of(const struct sockaddr *mask)
     return bits;
 }
 
-/* Those that another host can reach. */
+/* Lists the IP addresses that another host can reach. */
 static void put_addresses(struct json_object *facts)
 {
     struct json_object *list = json_object_new_array();
@@ -90,7 +90,7 @@ static void put_addresses(struct json_object *facts)
     put_json(facts, "addresses", list);
 }
 
-/* "CLIENT PORT SERVER PORT": the addresses by which whoever asks has come, and reached this host. */
+/* Stores the addresses of the caller's SSH connection. SSH_CONNECTION is "CLIENT PORT SERVER PORT". */
 static void put_connection(struct json_object *facts)
 {
     const char *connection = getenv("SSH_CONNECTION");
@@ -135,7 +135,7 @@ static void put_corosync(struct json_object *facts)
     free(conf);
 }
 
-/* What tells two files apart, and says nothing of what is in them. */
+/* Stores a hash of the file, so that hosts can be compared without revealing its contents. */
 static void put_digest(struct json_object *facts, const char *key, const char *path)
 {
     uint8_t digest[32];
@@ -151,7 +151,7 @@ static void put_digest(struct json_object *facts, const char *key, const char *p
     }
 }
 
-/* Whose authority it is. */
+/* Stores the name of the cluster that this host's CA belongs to. */
 static void put_authority(struct json_object *facts)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -170,7 +170,7 @@ static void put_authority(struct json_object *facts)
     gnutls_x509_crt_deinit(ca);
 }
 
-/* The cluster whose journal this host has: the id in the newer one of the mark's slots. */
+/* Stores the ID of the cluster whose journal this host has, from the newer slot of clusterd.mark. */
 static void put_journal(struct json_object *facts)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -217,15 +217,15 @@ void inspect_membership(struct json_object *request, struct json_object *facts)
 /* ---- Pacemaker ---- */
 
 /*
- * Whether Pacemaker runs here, or will after a boot, and which resources it has. Only
- * looked at: Pacemaker itself is asked nothing, for it may hang.
+ * Reports whether Pacemaker is running or starts at boot, and its resources. Only files are read, because
+ * a query to Pacemaker may hang.
  */
 
 #define CIB     "/var/lib/pacemaker/cib/cib.xml"
 #define CIB_MAX (64u << 20)
 #define WANTS   "/etc/systemd/system/multi-user.target.wants/"
 
-/* Its first process, also the one of a remote node; older ones have other names. */
+/* Searches for a Pacemaker process, including that of a remote node. Older versions use the name crmd. */
 static bool pacemaker_runs(void)
 {
     AUTO_CLOSEDIR DIR *dir = opendir("/proc");
@@ -260,7 +260,7 @@ static void put_ids(xmlNode *n, struct json_object *ids)
     }
 }
 
-/* Its configuration as it is stored here; without the member nobody knows. */
+/* Lists the resources in the local copy of the CIB. The member is omitted if the CIB cannot be read. */
 static void put_resources(struct json_object *facts)
 {
     AUTO_FCLOSE FILE *f = fopen(CIB, "re");
@@ -296,10 +296,7 @@ void inspect_pacemaker(struct json_object *request, struct json_object *facts)
 
 /* ---- timeouts ---- */
 
-/*
- * The times that this host goes by: corosync's as they are in force, clusterd's as its
- * file sets them.
- */
+/* Stores a timeout that the running corosync uses. clusterd's own timeouts come from its settings file. */
 
 static void put_running(struct json_object *facts, cmap_handle_t h, const char *key, const char *name)
 {
@@ -317,8 +314,8 @@ static bool has_text(cmap_handle_t h, const char *key, const char *wanted)
     return cmap_get_string(h, key, &text) == CS_OK && (wanted == NULL || strcmp(text, wanted) == 0);
 }
 
-/* The longest time for which corosync uses a dead link before it changes to another one. Left out when there
- * is only one link, or when every packet is sent on all links. */
+/* Stores the longest time for which corosync uses a dead link before it fails over to another. Omitted if
+ * there is only one link, or if every packet is sent on all links. */
 static void put_link_timeout(struct json_object *facts, cmap_handle_t h)
 {
     uint32_t longest = 0, links = 0;

@@ -1,4 +1,4 @@
-/* inspect_exposure.c - the images on a volume that users other than root, QEMU's and swtpm's can read. */
+/* inspect_exposure.c - finds images on a volume that users other than root, QEMU and swtpm can read. */
 #include <ftw.h>
 #include <grp.h>
 #include <pwd.h>
@@ -9,10 +9,8 @@
 #include "host/host.h"
 #include "host/read.h"
 
-#define WALK_US 2000000
-#define IMAGE_MIN                                                                                            \
-    (128 * 1024) /* less than an empty qcow2 image; the remedy in judge_volumes.c has it too                 \
-                  */
+#define WALK_US       2000000
+#define IMAGE_MIN     (128 * 1024) /* smaller than an empty qcow2; also in a hint in judge_volumes.c */
 #define OPEN_MAX_DIRS 16
 
 static struct {
@@ -20,7 +18,8 @@ static struct {
     int64_t until_us;
 } walk;
 
-/* The users and groups of QEMU and swtpm on Debian, Ubuntu and Fedora, or as qemu.conf sets them. */
+/* True for root and for the users and groups of QEMU and swtpm: the defaults of Debian, Ubuntu and Fedora,
+ * or those set in qemu.conf. */
 static bool is_trusted(const char *name)
 {
     static const char *const names[] = {"root", "libvirt-qemu", "qemu", "kvm", "tss", "swtpm"};
@@ -47,7 +46,7 @@ static bool has_other_members(gid_t gid)
     return others;
 }
 
-/* Through which class other users have a permission: "owner" or "mode"; NULL: they do not have it. */
+/* Returns why an untrusted user has this permission, "owner" or "mode", or NULL if none has it. */
 static const char *granted(const struct stat *st, mode_t other_bit)
 {
     const struct passwd *owner = getpwuid(st->st_uid);
@@ -74,7 +73,8 @@ static void count(const char *why, const char *path, uid_t owner)
     put_int(found, "files", json_object_get_int64(get_json(found, "files")) + 1);
 }
 
-/* Hidden directories hold clusterd's own files and the snapshots of a NAS. Installation media are public. */
+/* Skips hidden directories, which hold clusterd's own files and NAS snapshots. Also skips installation
+ * media, which are public. */
 static int visit(const char *path, const struct stat *st, int type, struct FTW *at)
 {
     const char *suffix = strrchr(path + at->base, '.'), *why;

@@ -29,11 +29,11 @@
 
 /* ---- libvirt ---- */
 
-/* Libvirt's and QEMU's settings, and what starts and ends VMs beside the cluster. */
+/* Covers the settings of libvirt and QEMU, and services other than the cluster that start or stop VMs. */
 
 #define LIBVIRT_MS 11000
 
-/* The text of the first element of that name, in libvirt's own well-formed answer; "": there is none. */
+/* Gets the text of the first element with this name, or "". Relies on libvirt's XML being well-formed. */
 static void element(const char *xml, const char *name, char *out, size_t size)
 {
     char tag[64];
@@ -56,12 +56,12 @@ static void put_capabilities(virConnectPtr conn, struct json_object *o)
         put_text(o, "uuid", text);
     }
     if (security != NULL) {
-        element(security, "model", text, sizeof text); /* the first is the one that confines QEMU */
+        element(security, "model", text, sizeof text); /* the first model confines QEMU */
         put_text(o, "security", text);
     }
 }
 
-/* The VMs that libvirt starts at this host's boot. */
+/* Lists the VMs that libvirt starts at boot. */
 static void put_autostart(virConnectPtr conn, struct json_object *o)
 {
     struct json_object *names = json_object_new_array();
@@ -75,7 +75,7 @@ static void put_autostart(virConnectPtr conn, struct json_object *o)
     put_json(o, "autostart", names);
 }
 
-/* libvirt's own networks that are active: VMs name them. */
+/* Lists libvirt's active networks, which VM definitions refer to by name. */
 static void put_networks(virConnectPtr conn, struct json_object *o)
 {
     struct json_object *names = json_object_new_array();
@@ -108,7 +108,7 @@ static int ask_libvirt(void)
     return 0;
 }
 
-/* What the child has heard from the daemon, among the facts. */
+/* Adds the results of the child process that queried libvirt to the facts. */
 static void put_daemon(struct json_object *facts, struct bounded_child *child)
 {
     AUTO_JSON struct json_object *o = read_child(child);
@@ -120,7 +120,7 @@ static void put_daemon(struct json_object *facts, struct bounded_child *child)
     put_all(facts, o);
 }
 
-/* The user that QEMU runs as owns the images that it opens; others see the number. */
+/* Stores QEMU's user name and UID. That user owns the open images, and other hosts see only the UID. */
 static void put_user(struct json_object *facts, struct json_object *qemu)
 {
     static const char *const users[] = {"libvirt-qemu", "qemu"};
@@ -136,7 +136,7 @@ static void put_user(struct json_object *facts, struct json_object *qemu)
     }
 }
 
-/* What VMs with UEFI or a TPM need. */
+/* Reports whether UEFI firmware and swtpm are installed. */
 static void put_programs(struct json_object *facts)
 {
     static const char *const folders[] = {"/usr/share/qemu/firmware", "/etc/qemu/firmware"};
@@ -156,7 +156,7 @@ static void put_programs(struct json_object *facts)
     put_text(facts, "tpm", has ? "there" : "missing");
 }
 
-/* The rules that a profile lacks, as "FILE: RULE". */
+/* Lists the missing AppArmor rules, each as "FILE: RULE". */
 static void put_rules(struct json_object *facts)
 {
     struct json_object *lacks = json_object_new_array();
@@ -172,7 +172,7 @@ static void put_rules(struct json_object *facts)
     put_json(facts, "rules_missing", lacks);
 }
 
-/* Whether libvirt runs since before clusterd's hook was installed: it looks for hooks when it starts. */
+/* True if libvirt started before clusterd's hook was installed. libvirt finds hooks only at startup. */
 static bool is_hook_unread(struct json_object *services)
 {
     static const char *const daemons[] = {"libvirtd.service", "virtqemud.service"};
@@ -194,7 +194,7 @@ static bool is_hook_unread(struct json_object *services)
                               ? strtoll(line, NULL, 10) / 1000000
                               : 0;
 
-        /* by its change, since packages keep a file's time */
+        /* Compare the ctime, because packages preserve a file's mtime. */
         if (since > 0 && now.tv_sec - (up.tv_sec - since) < hook.st_ctim.tv_sec) {
             return true;
         }
@@ -221,7 +221,7 @@ void inspect_libvirt(struct json_object *request, struct json_object *facts)
     struct json_object *qemu = json_object_new_object(), *services = json_object_new_object(),
                        *daemon = json_object_new_object();
     struct bounded_child child;
-    bool is_asked = bounded_begin(&child, ask_libvirt, LIBVIRT_MS); /* it may hang, and all else goes on */
+    bool is_asked = bounded_begin(&child, ask_libvirt, LIBVIRT_MS); /* in a child, because it may hang */
 
     (void)request;
     read_settings("/etc/libvirt/qemu.conf", of_qemu, qemu);
@@ -277,7 +277,7 @@ static int64_t of_pages(const char *folder, const char *file)
     return read_number(path);
 }
 
-/* Those that are set apart, by size. */
+/* Lists the reserved huge pages of each size. */
 static void put_hugepages(struct json_object *facts)
 {
     struct json_object *all = json_object_new_array();
@@ -298,7 +298,7 @@ static void put_hugepages(struct json_object *facts)
     put_json(facts, "hugepages", all);
 }
 
-/* The time until the block at that place is on the disk, in µs; -1: it could not be written. */
+/* Writes and syncs block number `place`. Returns the time taken in µs, or -1 on failure. */
 static int64_t write_block(int fd, size_t place)
 {
     static const char block[4096];
@@ -312,7 +312,8 @@ static int64_t write_block(int fd, size_t place)
     return (to.tv_sec - from.tv_sec) * 1000000 + (to.tv_nsec - from.tv_nsec) / 1000;
 }
 
-/* The median of several; -1: not known. The file has no name, so nothing is left. */
+/* Returns the median time of several synced writes in µs, or -1 if unknown. O_TMPFILE leaves no file
+ * behind. */
 static int64_t sync_time(const char *folder)
 {
     AUTO_CLOSE int fd = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
@@ -328,7 +329,7 @@ static int64_t sync_time(const char *folder)
     return took[0] < 0 ? -1 : took[SYNCS / 2];
 }
 
-/* The file system that has the cluster's journal, or will have it. */
+/* Stores the free space and sync time of the file system that holds, or will hold, the journal. */
 static void put_disk(struct json_object *facts)
 {
     const char *folder = access("/var/lib/clusterd", F_OK) == 0 ? "/var/lib/clusterd" : "/var/lib";
@@ -340,7 +341,7 @@ static void put_disk(struct json_object *facts)
     put_int(facts, "state_sync_us", sync_time(folder));
 }
 
-/* What the memory's own checks have counted since the boot; nothing where there are none. */
+/* Stores the ECC memory error counts since boot. They are 0 on a host without EDAC. */
 static void put_errors(struct json_object *facts)
 {
     static const char *const keys[] = {"ce_count", "ue_count"}, *const names[] = {"corrected", "uncorrected"};
@@ -358,7 +359,7 @@ static void put_errors(struct json_object *facts)
     }
 }
 
-/* The bounds of systemd's slice that all VMs are in, as it writes them: a number, or "infinity". */
+/* Stores the limits of machine.slice, which contains all VMs. Each is a number or "infinity". */
 static void put_slice(struct json_object *facts)
 {
     static const char *const properties[] = {"MemoryMax", "TasksMax"};
@@ -392,9 +393,9 @@ void inspect_memory(struct json_object *request, struct json_object *facts)
 
 /* ---- KVM ---- */
 
-/* /dev/kvm may be there and yet refuse or hang, such as in a VM. */
+/* /dev/kvm may exist and still fail or hang, for example inside a VM. */
 
-#define TRY_MS 9000 /* a busy host takes seconds for it, mostly to begin */
+#define TRY_MS 9000 /* a busy host needs seconds, mostly for startup */
 
 static int kvm_fail(const char *what)
 {
@@ -407,7 +408,7 @@ static int kvm_fail(const char *what)
 #define CODE_AT 0x1000
 #define TSS_AT  0xfffbd000
 
-/* A page with `hlt`, which a processor in its first state, real mode, runs. */
+/* Loads a page with one `hlt` instruction, which the vCPU runs in its initial real mode. */
 static int give_code(int vm, int cpu)
 {
     void *page = mmap(NULL, CODE_AT, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -420,7 +421,7 @@ static int give_code(int vm, int cpu)
     }
     *(unsigned char *)page = 0xf4;
     memory.userspace_addr = (__u64)(size_t)page;
-    /* old Intel processors need a place of their own for real mode; others do not mind */
+    /* Old Intel CPUs need a TSS for real mode; other CPUs ignore it. */
     (void)ioctl(vm, KVM_SET_TSS_ADDR, TSS_AT);
     if (ioctl(vm, KVM_SET_USER_MEMORY_REGION, &memory) < 0 || ioctl(cpu, KVM_GET_SREGS, &s) < 0) {
         return -1;
@@ -471,7 +472,8 @@ static int try_guest(void)
     return cpu < 0 ? kvm_fail("cannot create a test VM") : run_guest(kvm, vm, cpu);
 }
 
-/* Runs one instruction in a VM of its own, for at most 9 s. Writes "works", "absent", "hangs", or why not. */
+/* Runs one instruction in a test VM, for at most 9 s. Writes "works", "absent", "hangs" or an error
+ * message. */
 static void kvm_try(char *out, size_t size)
 {
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
@@ -487,10 +489,11 @@ static void kvm_try(char *out, size_t size)
 
 /* ---- CPU features, as libvirt and KVM report them ---- */
 
-/* For KVM and libvirt together: one that has just started first asks QEMU what it can do. */
+/* Timeout for the KVM test and libvirt together. A freshly started libvirt first probes QEMU's
+ * capabilities. */
 #define LOOK_MS 14000
 
-/* What the child gets. */
+/* Inherited by the child process that queries libvirt. */
 static bool has_kvm;
 
 static void add_feature(const char *text, void *list)
@@ -512,7 +515,7 @@ static void add_model(const char *name, void *x)
     put_int(m->found, name, (int64_t)features.count);
 }
 
-/* Owned by the caller. */
+/* Lists the machine types for the host's architecture. The caller owns the result. */
 static struct json_object *machine_types(virConnectPtr conn)
 {
     AUTO_FREE char *capabilities = virConnectGetCapabilities(conn);
@@ -555,7 +558,7 @@ static int ask_cpu_models(void)
     return 0;
 }
 
-/* "vendor_id : GenuineIntel" and its like, of the first processor. */
+/* Stores the vendor, model and virtualization support of the first CPU in /proc/cpuinfo. */
 static void put_cpuinfo(struct json_object *facts)
 {
     AUTO_FCLOSE FILE *f = fopen("/proc/cpuinfo", "re");

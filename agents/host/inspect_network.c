@@ -1,4 +1,4 @@
-/* inspect_network.c - the networks that this host is on, its bridges, firewalls, and corosync's links. */
+/* inspect_network.c - inspects this host's networks, bridges, firewalls and corosync links. */
 #include <arpa/inet.h>
 #include <corosync/cmap.h>
 #include <dirent.h>
@@ -21,7 +21,7 @@
 #define COROSYNC_PORT 5405
 #define LOOPBACK      "0100007F" /* 127.0.0.1, as /proc/net/udp writes it */
 
-/* True for a bridge that has no interface but those of VMs and containers: its network ends in this host. */
+/* True for a host-only bridge, whose only ports belong to VMs and containers. */
 static bool is_inner(const char *interface)
 {
     static const char *const guests[] = {"vnet", "tap", "veth", "macvtap"};
@@ -51,7 +51,7 @@ static int64_t read_of(const char *interface, const char *what)
     return read_number(path);
 }
 
-/* The bits of an address: 4 or 16 bytes; NULL: it is no IP address. */
+/* Returns the 4 or 16 bytes of an IP address, or NULL for another address family. */
 static uint8_t *bits(struct sockaddr *a, size_t *len)
 {
     if (a != NULL && a->sa_family == AF_INET) {
@@ -65,7 +65,7 @@ static uint8_t *bits(struct sockaddr *a, size_t *len)
     return NULL;
 }
 
-/* Loopback, and what counts on one cable alone. */
+/* True for a loopback or link-local address. */
 static bool is_local(const uint8_t *a, size_t len)
 {
     return len == sizeof(struct in_addr) ? a[0] == 127 || (a[0] == 169 && a[1] == 254)
@@ -97,7 +97,7 @@ static void put_address(struct json_object *list, const struct ifaddrs *i)
     put_text(o, "address", address);
     put_text(o, "network", text);
     put_int(o, "mtu", read_of(i->ifa_name, "mtu"));
-    put_int(o, "speed", read_of(i->ifa_name, "speed")); /* in Mbit/s; -1: it has none */
+    put_int(o, "speed", read_of(i->ifa_name, "speed")); /* in Mbit/s, or -1 if unknown */
     put_bool(o, "inner", is_inner(i->ifa_name));
     append_json(list, o);
 }
@@ -118,7 +118,7 @@ static struct json_object *bridges(void)
     return list;
 }
 
-/* Whether somebody has corosync's port on an address that others reach. */
+/* True if a socket is bound to corosync's port on an address other than 127.0.0.1. */
 static bool port_in_use(const char *path)
 {
     char line[512], address[64];
@@ -148,7 +148,8 @@ static bool in_table(struct json_object *o, struct json_object *table)
            strcmp(text(o, "family"), text(table, "family")) == 0;
 }
 
-/* What passes by this host, as libvirt's and Docker's own rules are about: it keeps nothing out of it. */
+/* True for a chain that filters forwarded traffic, like those of libvirt and Docker. Such a chain blocks
+ * nothing that is addressed to this host. */
 static bool is_for_guests(const char *chain)
 {
     static const char *const chains[] = {"forward", "LIBVIRT_", "DOCKER"};
@@ -175,7 +176,7 @@ static bool refuses(struct json_object *rule)
     return false;
 }
 
-/* The firewall that has made this table; NULL: nothing is kept out by it. */
+/* Returns the firewall that created this nftables table, or NULL if the table blocks no incoming traffic. */
 static const char *owner(struct json_object *ruleset, struct json_object *table)
 {
     bool input = false, refused = false, ufw = false, old = false;
@@ -211,7 +212,7 @@ static void put_once(struct json_object *list, const char *name)
     append_text(list, name);
 }
 
-/* The same of iptables' own tables, as PROGRAM prints them. */
+/* Adds "ufw" or "iptables" to `found` if the rules that `program` prints block incoming traffic. */
 static void ask_iptables(struct json_object *found, const char *program)
 {
     const char *const save[] = {program, "-t", "filter", NULL};
@@ -256,14 +257,14 @@ struct json_object *network_firewalls(void)
             put_once(found, name);
         }
     }
-    /* as it was before nftables; only where there are such tables, for to ask makes them */
+    /* Query legacy iptables only if its tables exist, because the query would create them. */
     if (read_line("/proc/net/ip_tables_names", old, sizeof old)) {
         ask_iptables(found, "iptables-legacy-save");
     }
     return found;
 }
 
-/* ---- corosync's links, which it probes all the time ---- */
+/* ---- the link statistics of corosync ---- */
 
 struct maps {
     cmap_handle_t settings, stats;
@@ -271,7 +272,7 @@ struct maps {
 
 static const char *cmap_key(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
-/* Valid until the next call. */
+/* Formats a cmap key. The result is valid until the next call. */
 static const char *cmap_key(const char *fmt, ...)
 {
     static char name[CMAP_KEYNAME_MAXLEN + 1];
@@ -283,7 +284,8 @@ static const char *cmap_key(const char *fmt, ...)
     return name;
 }
 
-/* Whether corosync counts the node as one of its membership: all that it says over UDP without knet. */
+/* True if the node is in corosync's membership. With plain UDP instead of knet, no link status is
+ * available. */
 static bool is_member(cmap_handle_t h, uint32_t id)
 {
     AUTO_FREE char *status = NULL;
@@ -322,7 +324,7 @@ static struct json_object *describe(const struct maps *m, uint32_t id, unsigned 
     return o;
 }
 
-/* All links of the node at this place of corosync's list. */
+/* Adds all links of the node at index `place` in corosync's node list. */
 static void put_node(struct json_object *list, const struct maps *m, unsigned place, uint32_t id, bool here)
 {
     AUTO_FREE char *name = NULL;
@@ -343,8 +345,8 @@ static void put_node(struct json_object *list, const struct maps *m, unsigned pl
     }
 }
 
-/* What corosync says of its links: [{"node", "here", "link", "address", "connected", "latency_us"…}…], this
- * host's own address being one with "here"; empty where it does not run. It is only asked. */
+/* Returns corosync's links as [{"node", "here", "link", "address", "connected", "latency_us"…}…]. "here"
+ * marks this host's own addresses. The list is empty if corosync is not running. Changes nothing. */
 static struct json_object *network_links(void)
 {
     struct json_object *list = json_object_new_array();
@@ -384,6 +386,6 @@ void inspect_network(struct json_object *request, struct json_object *facts)
     put_json(facts, "bridges", bridges());
     put_bool(facts, "corosync", corosync);
     put_json(facts, "firewalls", network_firewalls());
-    /* Debian's sample configuration makes a cluster of 127.0.0.1 */
+    /* Ignore a corosync that listens only on 127.0.0.1, as with Debian's sample configuration. */
     put_json(facts, "links", corosync ? network_links() : json_object_new_array());
 }

@@ -1,6 +1,6 @@
 /*
- * inspect_storage.c - what this host sees of shared storage: volumes, a witness's location, other nodes'
- * activity.
+ * inspect_storage.c - inspects shared storage from this host: volumes, the witness's location, and signs
+ * that other nodes are alive.
  */
 #include <arpa/inet.h>
 #include <dirent.h>
@@ -32,14 +32,14 @@
 /* ---- volumes ---- */
 
 /*
- * The volumes that are mounted here, other storage that hosts share, and what /etc/fstab
- * says of it. Each is looked at in a child of its own, for one that hangs says nothing about the others.
+ * Covers the mounted volumes, other shared storage, and their entries in /etc/fstab. Each mount is
+ * inspected in its own child process, so that one hung mount does not hide the others.
  */
 
 #define VOLUMES     "/var/lib/clusterd/volumes/"
 #define LOOK_MS     8000
 #define MOUNTS_MAX  64
-#define WRITES      20 /* … or as many as fit */
+#define WRITES      20 /* or as many as fit into WRITES_US */
 #define WRITES_US   1500000
 #define WRITE_BYTES 4096
 #define STAMP_MAX   400
@@ -50,13 +50,13 @@ struct look {
     bool begun;
 };
 
-/* What the child gets. */
+/* Inherited by the child process that inspects a mount. */
 static char mount_path[PATH_MAX];
 static bool is_volume;
 
-/* ---- one mount, in a child ---- */
+/* ---- inspecting one mount (in a child process) ---- */
 
-/* What a durable write of 4 KiB takes. */
+/* Measures the time of synced 4 KiB writes. */
 static void time_writes(int fd, struct json_object *facts)
 {
     static const char block[WRITE_BYTES];
@@ -77,7 +77,7 @@ static void time_writes(int fd, struct json_object *facts)
     put_int(facts, "write_worst_us", took[n - 1]);
 }
 
-/* A file that has no name any more when it is written to, so nothing is left. */
+/* Tests writing. The file is unlinked before the writes, so nothing is left behind. */
 static void try_to_write(struct json_object *facts)
 {
     char name[PATH_MAX + 400], host[256] = "";
@@ -94,7 +94,7 @@ static void try_to_write(struct json_object *facts)
     time_writes(fd, facts);
 }
 
-/* "NODE SECONDS.…", which each node's clusterd writes anew about once a minute. */
+/* Reads a stamp file, "NODE SECONDS.…", which each node's clusterd rewrites about once a minute. */
 static void read_stamp(int dir, const char *name, struct json_object *stamps)
 {
     AUTO_CLOSE int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -146,7 +146,7 @@ static int inspect_mount(void)
     return print_json(facts);
 }
 
-/* ---- the source of a volume, on a host that is not a node yet; in a child ---- */
+/* ---- inspecting a volume's source on a host that is not yet a node (in a child process) ---- */
 
 static int print_missing(const char *why)
 {
@@ -182,7 +182,7 @@ static int inspect_device_source(void)
     return print_missing(found ? NULL : "no such device or volume group");
 }
 
-/* ---- all of them ---- */
+/* ---- inspecting all mounts ---- */
 
 static void begin_inspection(struct look *l)
 {
@@ -219,7 +219,7 @@ static struct json_object *entry(const struct mntent *m)
     return o;
 }
 
-/* All shared storage of a table of mounts, and the volumes among them. */
+/* Lists the shared storage in a mount table. With `volumes`, also lists all cluster volumes. */
 static struct json_object *read_table(const char *file, bool volumes)
 {
     struct json_object *list = json_object_new_array();
@@ -239,7 +239,8 @@ static struct json_object *read_table(const char *file, bool volumes)
 
 static void look_at_folder(const char *path, struct json_object *facts);
 
-/* The request's "sources", [{"path": the volume's, "source", "directory": BOOL}…], with their mounts. */
+/* Returns the request's "sources", [{"path": the volume's path, "source", "directory": BOOL}…], with mount
+ * details added. */
 static struct json_object *read_sources(struct json_object *request)
 {
     struct json_object *asked = get_json(request, "sources"), *list = json_object_new_array();
@@ -285,13 +286,14 @@ void inspect_volumes(struct json_object *request, struct json_object *facts)
 /* ---- the disk witness ---- */
 
 /*
- * What a place for the disk witness is for this host: {"path": a device, or a folder}. It
- * must lie outside of the cluster's hosts (A12), which can be judged only by what all of them say.
+ * Describes the requested witness location, {"path": a device or directory}, as this host sees it. The
+ * witness must not be on a host's own storage (A12), which clusterctl can judge only from all hosts'
+ * reports.
  */
 
-/* ---- a device ---- */
+/* ---- a witness on a block device ---- */
 
-/* What tells it from all others: of the disk, or of the disk that it is a part of. */
+/* Stores a unique ID of the disk or, for a partition, of its parent disk. */
 static void put_identity(struct json_object *facts, const char *sys)
 {
     static const char *const files[] = {"device/wwid",    "wwid",    "dm/uuid",
@@ -323,9 +325,9 @@ static void look_at_device(const struct stat *st, struct json_object *facts)
     put_identity(facts, sys);
 }
 
-/* ---- a folder ---- */
+/* ---- a witness in a directory ---- */
 
-/* The server's address, as the kernel mounted it: "…,addr=10.0.0.2". */
+/* True if the server address in the mount options ("…,addr=10.0.0.2") belongs to this host. */
 static bool is_own_address(const char *options)
 {
     const char *addr = strstr(options, ",addr=");
@@ -354,7 +356,7 @@ static bool is_own_address(const char *options)
     return found;
 }
 
-/* The last mount at or above it. */
+/* Describes the mount that contains `path`. Of several mounts on one directory, the last one counts. */
 static void look_at_folder(const char *path, struct json_object *facts)
 {
     FILE *in = setmntent("/proc/self/mounts", "re");
@@ -400,19 +402,19 @@ void inspect_witness(struct json_object *request, struct json_object *facts)
 
 /* ---- the action `life` ---- */
 
-/* Signs on the shared volumes that nodes outside of the membership are alive (A16). */
+/* Searches the shared volumes for signs that nodes outside the membership are alive (A16). */
 
-#define WATCH_MS  6000  /* a node with a quorum writes its stamp every 2 s while another node is absent */
-#define VOLUME_MS 12000 /* storage that hangs costs no more */
+#define WATCH_MS  6000  /* a quorate node writes its stamp every 2 s while a node is absent */
+#define VOLUME_MS 12000 /* limit for hung storage */
 #define POLL_MS   200
 #define NODES     64
 
 struct stamp {
-    char text[STAMP_MAX]; /* as it was first read; empty: not yet */
+    char text[STAMP_MAX]; /* the first contents read; empty before that */
     bool alive;
 };
 
-/* What a child gets. */
+/* Inherited by the child process that watches a volume. */
 static struct json_object *nodes, *volume;
 
 static const char *text(struct json_object *o)
@@ -435,7 +437,7 @@ static void add_sign(struct json_object *signs, const char *kind, const char *ke
     append_json(signs, o);
 }
 
-/* A lock does not name its holder, so the first one says all that can be known. */
+/* Stops at the first locked image. A lock does not name its holder, so further locks add no information. */
 static void check_images(struct json_object *signs)
 {
     struct json_object *images = get_json(volume, "images");
@@ -452,8 +454,9 @@ static void check_images(struct json_object *signs)
 }
 
 /*
- * The text is only compared with what it was, so no clocks have to agree. The file is opened each time: that
- * makes an NFS client ask its server. VMs on block devices hold their locks on it (disk_lock.h).
+ * Checks whether a node's stamp has changed or is locked. Only the contents are compared, so clocks need
+ * not agree. Reopening the file each time makes an NFS client query its server. VMs on block devices hold
+ * their locks on this file (disk_lock.h).
  */
 static void check_stamp(const char *node, struct stamp *s, struct json_object *signs)
 {
@@ -476,7 +479,7 @@ static void check_stamp(const char *node, struct stamp *s, struct json_object *s
     }
 }
 
-/* One volume, in a child. It fails where the storage is not mounted. */
+/* Watches one volume, in a child process. Fails if the storage is not mounted. */
 static int watch(void)
 {
     static struct stamp stamp[NODES];

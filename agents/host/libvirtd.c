@@ -20,16 +20,16 @@
 #include "host/read.h"
 
 #define ANSWER_MS 10000
-#define START_MS  60000 /* it connects to each QEMU before it responds */
+#define START_MS  60000 /* libvirtd reconnects to each QEMU before it responds */
 #define RETRY_MS  500
-#define SAMPLES   10 /* a thread counts as stuck if it is in the kernel in each of them */
+#define SAMPLES   10 /* a thread is stuck if it is blocked in every sample */
 #define SAMPLE_MS 100
 
 struct daemon {
-    const char *name; /* libvirtd, or virtqemud where the distribution has split it */
+    const char *name; /* libvirtd, or virtqemud with modular daemons */
     char service[32];
     bool systemd;
-    pid_t pid; /* 0: it is not running */
+    pid_t pid; /* 0 if it is not running */
 };
 
 static int say(const char *verdict, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -45,9 +45,10 @@ static int say(const char *verdict, const char *fmt, ...)
     return fflush(stdout) == 0 ? 0 : 1;
 }
 
-/* ---- does it respond? ---- */
+/* ---- checking for a response ---- */
 
-/* The inventory's first request. It needs one of the daemon's worker threads, but no answer from a QEMU. */
+/* Makes the same first request as the VM inventory. It needs a worker thread of the daemon, but no reply
+ * from QEMU. */
 static int list_states(void)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
@@ -75,9 +76,9 @@ static bool responds_within(long ms)
     return false;
 }
 
-/* ---- why not? ---- */
+/* ---- diagnosing a hang ---- */
 
-/* The state letter in a `stat` file of /proc; 0: the thread is gone. */
+/* Returns the state letter from a `stat` file in /proc, or 0 if the thread is gone. */
 static char thread_state(const char *path)
 {
     char line[512];
@@ -101,7 +102,7 @@ static bool is_stopped(pid_t pid)
     return state == 'T' || state == 't';
 }
 
-/* Whether a thread of the process is in uninterruptible sleep, as on hung storage. */
+/* True if a thread of the process is in uninterruptible sleep, as on hung storage. */
 static bool waits_in_kernel(pid_t pid)
 {
     char pattern[64];
@@ -119,7 +120,7 @@ static bool waits_in_kernel(pid_t pid)
     return waits;
 }
 
-/* libvirt opens files on NFS, and sets their owner, in a child process. */
+/* Also checks the child processes, because libvirt uses one to open files on NFS and to set their owner. */
 static bool family_waits_in_kernel(pid_t pid)
 {
     char pattern[64], children[512];
@@ -142,7 +143,7 @@ static bool family_waits_in_kernel(pid_t pid)
     return waits;
 }
 
-/* QEMU's main thread serves the monitor. Its other threads wait for disks all the time. */
+/* Checks only QEMU's main thread, which serves the monitor. The other threads routinely wait for disks. */
 static bool monitor_waits(pid_t pid)
 {
     return process_state(pid) == 'D' || is_stopped(pid);
@@ -183,13 +184,14 @@ static bool service_has(const struct daemon *d, const char *property, const char
            memcmp(out.data, value, len) == 0;
 }
 
-/* A stop that times out leaves the service failed too. After a start that times out, systemd tries again. */
+/* A stop that times out also leaves the service failed, but is not a crash. systemd retries a start that
+ * times out. */
 static bool has_crashed(const struct daemon *d)
 {
     return service_has(d, "ActiveState", "failed") && !service_has(d, "Result", "timeout");
 }
 
-/* True if a restart cannot help or is not wanted; `why` gets the reason. */
+/* True if a restart cannot help or is not wanted; `why` receives the reason. */
 static bool is_left_alone(const struct daemon *d, char *why, size_t size)
 {
     struct qemu q;
@@ -227,7 +229,7 @@ static bool is_left_alone(const struct daemon *d, char *why, size_t size)
 
 /* ---- the restart ---- */
 
-/* 0 if the pid file is missing, or its number belongs to another program by now. */
+/* Returns 0 if the pid file is missing, or if its pid now belongs to another program. */
 static pid_t find_pid(const char *name)
 {
     char path[64], program[32];
@@ -250,7 +252,8 @@ static void find_daemon(struct daemon *d)
     (void)snprintf(d->service, sizeof d->service, "%s.service", d->name);
 }
 
-/* A hung daemon does not handle SIGTERM. Without systemd, its supervisor has to start it again. */
+/* Uses SIGKILL, because a hung daemon does not handle SIGTERM. Without systemd, a supervisor must start
+ * the daemon again. */
 static int restart(const struct daemon *d, struct err *err)
 {
     AUTO_CLOSE int pidfd = d->pid != 0 ? bounded_pidfd(d->pid) : -1;

@@ -16,7 +16,7 @@
 #include "common/rc.h"
 
 #define ETH_P_WAKE 0x0842
-#define REPEATS    16 /* of the address in a magic packet */
+#define REPEATS    16 /* copies of the MAC address in a magic packet */
 
 static int fail(const char *why)
 {
@@ -33,7 +33,7 @@ int power_off(void)
     return program_run(args, &err) == RC_OK ? 0 : fail(err.msg);
 }
 
-/* Only on interfaces with an IP address, which leaves out those of the VMs. */
+/* Sends only on interfaces with an IP address, which excludes those of VMs. */
 static bool send_on(int fd, const struct ifaddrs *interface, const void *packet, size_t len)
 {
     const unsigned wanted = IFF_UP | IFF_BROADCAST;

@@ -1,9 +1,9 @@
 /*
- * probe.c - what this host reaches of the others, while they try the same.
+ * probe.c - the action `probe`: tests the network to the other hosts, while they run the same tests.
  *
- * The request: {"id": N, "seconds": 6, "self": {"name", "addresses", "corosync"},
- * "peers": [{"name", "names", "addresses", "corosync"}…]}. "corosync": it runs on these addresses, so its
- * port is left alone. "names": what to look up here.
+ * The request is {"id": N, "seconds": 6, "self": {"name", "addresses", "corosync"}, "peers": [{"name",
+ * "names", "addresses", "corosync"}…]}. "corosync" means that corosync is running on these addresses, so
+ * its port is not tested. "names" lists the host names to resolve.
  */
 #include "host/probe.h"
 
@@ -24,7 +24,7 @@
 #define SECONDS     6
 #define SECONDS_MAX 30
 #define STACK_SIZE  (256L * 1024)
-#define TRIES       4 /* of each path: pings, and the ports */
+#define TRIES       4 /* tests per path: the pings and each port */
 
 static const char *const port_name[PROBE_PORTS] = {"corosync", "libvirt", "migration"};
 
@@ -51,10 +51,10 @@ int64_t probe_clock_us(void)
 #define NAMES_MAX (PROBE_PEERS * 2)
 #define ADDRESS   64
 
-/* In static storage: a look-up that does not end writes into it. */
+/* Must be in static storage, because an unfinished lookup may still write to it. */
 struct names {
     struct gaicb ask[NAMES_MAX], *list[NAMES_MAX];
-    const char *host[NAMES_MAX]; /* the peers' names; borrowed, like those to look up */
+    const char *host[NAMES_MAX]; /* the peers' names; borrowed, like the names to resolve */
     int n;
 };
 
@@ -127,20 +127,20 @@ static struct json_object *names_found(struct names *all, int64_t until_ms)
 
 /* ---- the listener, which answers the other hosts ---- */
 
-#define OWN     64 /* addresses of this host: the others choose which they try */
+#define OWN     64 /* maximum local addresses; the peers choose which to test */
 #define DOORS   (OWN * PROBE_PORTS)
 #define GUESTS  (PROBE_PEERS * PROBE_ADDRESSES)
 #define BACKLOG 64
-#define TURN_MS 100 /* how soon it sees that this host has finished */
+#define TURN_MS 100 /* poll interval for noticing that this host has finished */
 
-/* First the doors that it listens at, then the guests: the others' control connections. */
+/* fd[] holds the listening sockets (`doors`), followed by the peers' control connections (`guests`). */
 struct listener {
     const struct probe *p;
     struct pollfd fd[DOORS + GUESTS];
     enum probe_port port[DOORS];
     union address from[GUESTS];
     unsigned doors, guests;
-    bool *left; /* owned: of each path whether its peer has finished */
+    bool *left; /* owned; per path, true if its peer has finished */
 };
 
 static void open_door(struct listener *l, const union address *own, enum probe_port port)
@@ -153,11 +153,11 @@ static void open_door(struct listener *l, const union address *own, enum probe_p
     if (fd < 0) {
         return;
     }
-    if (!udp) { /* an earlier probe's connections may linger; who listens there is respected all the same */
+    if (!udp) { /* ignores an earlier probe's connections, but not an active listener */
         (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
     }
     if (bind(fd, &at.any, address_size(&at)) != 0 || (!udp && listen(fd, BACKLOG) != 0)) {
-        (void)close(fd); /* libvirt answers there itself */
+        (void)close(fd); /* in use, as by libvirt, which then answers the test */
         return;
     }
     l->port[l->doors] = port;
@@ -218,7 +218,7 @@ static void let_in(struct listener *l, int door, enum probe_port port)
     }
 }
 
-/* The peer that has this address has finished: none of its addresses is waited for any more. */
+/* Closes a control connection. Its peer has finished, so all paths to that peer are marked as done. */
 static void let_out(struct listener *l, unsigned guest)
 {
     const struct probe *p = l->p;
@@ -280,12 +280,12 @@ static void listener_close(struct listener *l)
 
 /* ---- the action ---- */
 
-/* One try of one path. */
+/* One test of one path. */
 struct
 try {
     const struct probe *p;
     struct path *path;
-    unsigned what; /* a port, or PROBE_PORTS: pings */
+    unsigned what; /* a port, or PROBE_PORTS for the pings */
     pthread_t thread;
     bool runs;
 };
@@ -320,8 +320,8 @@ static bool start(pthread_t *thread, void *(*run)(void *), void *data)
     return ok;
 }
 
-/* Everything that there is to try, at the same time. control connections are closed last: they tell the
- * others that this host has finished. */
+/* Runs all tests in parallel. The control connections are closed last, because that signals to the peers
+ * that this host has finished. */
 static void run_tries(struct probe *p)
 {
     unsigned n = p->paths * TRIES;
@@ -353,7 +353,7 @@ static size_t length(struct json_object *list, size_t max)
     return n < max ? n : max;
 }
 
-/* A path for each address of each peer. */
+/* Creates a path for each address of each peer. */
 static int read_paths(struct probe *p, struct json_object *peers, struct err *err)
 {
     p->path = calloc(length(peers, PROBE_PEERS) * PROBE_ADDRESSES + 1, sizeof *p->path);
@@ -411,7 +411,7 @@ static struct json_object *describe(const struct path *path)
     return o;
 }
 
-/* Hundreds of connections at a time, if there are many hosts. */
+/* Raises the open file limit, because many hosts need hundreds of simultaneous connections. */
 static void allow_files(void)
 {
     struct rlimit l;

@@ -1,9 +1,9 @@
 /*
- * probe.h - what this host reaches of the others: parts of the program `host`'s action `probe`.
+ * probe.h - the parts of the action `probe`, which tests the network from this host to the others.
  *
- * Every host runs it at the same time. Each listens on the ports that a cluster needs, where nobody listens
- * yet, and tries the others'. Each try is a thread of its own that writes into its path alone and ends by the
- * deadline.
+ * All hosts run the action simultaneously. Each listens on those cluster ports that are not yet in use,
+ * and connects to the ports of the other hosts. Each test runs in its own thread, writes only to its
+ * struct path, and finishes by the deadline.
  */
 #ifndef CLUSTERD_AGENTS_HOST_PROBE_H
 #define CLUSTERD_AGENTS_HOST_PROBE_H
@@ -16,11 +16,11 @@
 #include <sys/socket.h>
 
 #define PROBE_PEERS     63
-#define PROBE_ADDRESSES 8 /* of one host */
+#define PROBE_ADDRESSES 8 /* per host */
 
 /*
- * corosync's first link; libvirt over TLS; the last of the range for migrations. libvirt gives the range's
- * ports away from its beginning, so this one is in nobody's way.
+ * The tested ports: corosync's first link, libvirt's TLS port, and the last port of the migration range.
+ * libvirt allocates that range from the start, so the test does not disturb a migration.
  */
 enum probe_port { PORT_COROSYNC, PORT_LIBVIRT, PORT_MIGRATION, PROBE_PORTS };
 
@@ -30,7 +30,7 @@ union address {
     struct sockaddr_in6 v6;
 };
 
-/* Of the text of an IP address, without a port; false: it is none. */
+/* Parses an IP address without a port. Returns false if the text is not one. */
 bool address_parse(const char *text, union address *out);
 socklen_t address_size(const union address *a);
 union address address_with_port(const union address *a, enum probe_port port);
@@ -38,57 +38,57 @@ bool address_same_host(const union address *a, const union address *b);
 
 struct pings {
     unsigned sent, received;
-    int64_t median_us, worst_us;       /* of those received */
-    unsigned full_sent, full_received; /* as long as the interface allows, and not to be fragmented */
-    int error;                         /* errno, where none could be sent */
+    int64_t median_us, worst_us;       /* of the replies received */
+    unsigned full_sent, full_received; /* MTU-sized packets, with fragmentation forbidden */
+    int error;                         /* errno if a ping could not be sent */
 };
 
 struct path {
-    const char *peer, *text; /* its name, and one of its addresses; borrowed */
+    const char *peer, *text; /* the peer's name and one of its addresses; borrowed */
     union address to;
-    bool corosync;      /* it runs there: its port is left alone */
-    char interface[16]; /* by which this host goes there */
+    bool corosync;      /* corosync runs on the peer, so its port is not tested */
+    char interface[16]; /* the local interface that routes to the peer */
     int mtu;
     struct pings pings;
-    const char *port[PROBE_PORTS]; /* "open", "refused", "silent", "unreachable"; NULL: not tried */
-    int control;                   /* the connection to PORT_MIGRATION, open until this host has finished */
-    int64_t offset_us, delay_us;   /* its clock less this one's, by the fastest answer; delay 0: unknown */
+    const char *port[PROBE_PORTS]; /* "open", "refused", "silent", "unreachable"; NULL if untested */
+    int control;                   /* connection to PORT_MIGRATION; open until this host finishes */
+    int64_t offset_us, delay_us;   /* peer's clock minus ours, and best round trip (0 if unknown) */
 };
 
 struct probe {
-    uint64_t id; /* of this probing; datagrams with another one are not ours */
+    uint64_t id; /* identifies this run; datagrams with another ID are ignored */
     int64_t until_ms;
     struct path *path; /* owned */
     unsigned paths;
     _Atomic bool ended; /* this host has finished */
 };
 
-/* Question and answer. */
+/* The payload of a test request and of its reply. */
 struct probe_note {
     uint64_t id;
-    int64_t clock_us; /* of the one who answers */
+    int64_t clock_us; /* the replying host's clock */
 };
 
-/* Fills interface and mtu. */
+/* Sets path->interface and path->mtu. */
 void path_find_way(struct path *path);
 
 int64_t probe_now_ms(void);
-int64_t probe_clock_us(void); /* the time of day */
+int64_t probe_clock_us(void); /* wall-clock time */
 
-/* Echo requests: they need no program at the other end, and disturb none. */
+/* Sends ICMP echo requests, which need no listener on the peer and disturb no service. */
 void probe_ping(const struct probe *p, struct path *path);
-/* Tries a port until it is open or the time is over. */
+/* Tests a port repeatedly until it is open or the deadline has passed. */
 void probe_udp(const struct probe *p, struct path *path);
 void probe_tcp(const struct probe *p, struct path *path, enum probe_port port);
 
 /*
- * Listens on the addresses of this host, and answers until p->ended is true and all peers have ended, too, or
- * the time is over. addresses: an array, or NULL. corosync: it runs here, and has its port itself.
+ * Listens on this host's addresses and answers the peers' tests. Stops when this host and all peers have
+ * finished, or at the deadline. Leaves corosync's port alone if corosync is running here.
  */
 struct listener;
 
-/* What the peers' names are here. The look-up goes on by itself; names_found() waits for it until then, and
- * returns [{"host", "name", "addresses" or "error"}…], owned by the caller. */
+/* Asynchronous lookups of the peers' names. names_found() waits for them until a deadline, and returns
+ * [{"host", "name", "addresses" or "error"}…], owned by the caller. */
 struct names;
 
 #endif

@@ -59,7 +59,7 @@ bool address_same_host(const union address *a, const union address *b)
                 : a->v4.sin_addr.s_addr == b->v4.sin_addr.s_addr);
 }
 
-/* The interface that has this address, and how long its packets may be. */
+/* Finds the interface that has the local address `own`, and its MTU. */
 static void find_interface(struct path *path, const union address *own)
 {
     struct ifaddrs *all = NULL, *i;
@@ -76,7 +76,7 @@ static void find_interface(struct path *path, const union address *own)
     freeifaddrs(all);
 }
 
-/* By which interface this host goes there. */
+/* Connecting a UDP socket sends nothing, but selects the local address for this peer. */
 void path_find_way(struct path *path)
 {
     union address to = address_with_port(&path->to, PORT_COROSYNC), own = {0};
@@ -90,17 +90,17 @@ void path_find_way(struct path *path)
 
 /* ---- pings: latency, loss and full-size packets ---- */
 
-#define SMALL       40 /* packets, … */
-#define FULL        5  /* … and of full size after them */
+#define SMALL       40 /* number of small pings */
+#define FULL        5  /* number of full-size pings, sent afterwards */
 #define EACH_MS     40
-#define LAST_MS     1000 /* for the answers that are late */
+#define LAST_MS     1000 /* final wait for late replies */
 #define SMALL_BYTES 64
-#define WARM_UP     (SMALL + FULL) /* the number of a ping that is not counted */
-#define WARM_UP_MS  2200           /* two lost ARP requests */
+#define WARM_UP     (SMALL + FULL) /* sequence number of the uncounted first ping */
+#define WARM_UP_MS  2200           /* allows for two lost ARP requests */
 #define BYTES_MAX   65536
 #define IP6_HEADER  40
 
-/* Type, code, checksum, id and number are alike in ICMP and ICMPv6. */
+/* ICMP and ICMPv6 use the same layout for type, code, checksum, ID and sequence number. */
 struct echo {
     struct icmphdr head;
     uint64_t id;
@@ -111,7 +111,7 @@ struct round {
     bool v6;
     uint64_t id;
     uint8_t *packet;                                    /* owned */
-    int64_t sent_us[WARM_UP + 1], took_us[WARM_UP + 1]; /* took 0: no answer */
+    int64_t sent_us[WARM_UP + 1], took_us[WARM_UP + 1]; /* took_us is 0 if there was no reply */
 };
 
 static uint16_t checksum(const uint8_t *data, size_t len)
@@ -127,7 +127,8 @@ static uint16_t checksum(const uint8_t *data, size_t len)
     return htons((uint16_t)~sum);
 }
 
-/* A socket for echo requests to this address alone, whose packets may not be fragmented; -1: errno. */
+/* Opens a raw socket for pings to this address only, with fragmentation forbidden. Returns -1 and sets
+ * errno on failure. */
 static int open_socket(const union address *to, bool v6)
 {
     int fd = socket(to->any.sa_family, SOCK_RAW | SOCK_CLOEXEC, v6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP);
@@ -157,7 +158,7 @@ static int open_socket(const union address *to, bool v6)
     return fd;
 }
 
-/* bytes: with the IP header. Returns 0 or errno. */
+/* Sends one ping. `bytes` includes the IP header. Returns 0 or an errno value. */
 static int send_one(struct round *r, unsigned number, size_t bytes)
 {
     struct echo echo = {.head = {.type = r->v6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO}, .id = r->id};
@@ -166,7 +167,7 @@ static int send_one(struct round *r, unsigned number, size_t bytes)
     echo.head.un.echo.id = htons((uint16_t)r->id);
     echo.head.un.echo.sequence = htons((uint16_t)number);
     memcpy(r->packet, &echo, sizeof echo);
-    if (!r->v6) { /* the kernel does the other */
+    if (!r->v6) { /* the kernel computes the ICMPv6 checksum */
         echo.head.checksum = checksum(r->packet, len);
         memcpy(r->packet, &echo, sizeof echo);
     }
@@ -176,7 +177,7 @@ static int send_one(struct round *r, unsigned number, size_t bytes)
 
 static void hear_one(struct round *r)
 {
-    uint8_t packet[256]; /* the rest of a long one is cut off */
+    uint8_t packet[256]; /* a longer reply is truncated */
     ssize_t n = recv(r->fd, packet, sizeof packet, MSG_DONTWAIT);
     size_t head = n > 0 && !r->v6 ? (size_t)(packet[0] & 0xf) * 4 : 0;
     struct echo echo;
@@ -214,7 +215,8 @@ static void hear_until(struct round *r, int64_t until_us)
     }
 }
 
-/* If an ARP request is lost, the kernel holds all pings back for a second. That is not the round trip. */
+/* Pings until a first reply arrives. If an ARP request is lost, the kernel delays all pings by a second,
+ * which must not count as latency. */
 static void warm_up(struct round *r)
 {
     for (unsigned ms = 0; ms < WARM_UP_MS && r->took_us[WARM_UP] == 0; ms += EACH_MS) {
@@ -252,7 +254,7 @@ void probe_ping(const struct probe *p, struct path *path)
     struct round r = {.fd = open_socket(&path->to, v6), .v6 = v6, .packet = calloc(1, full)};
     int64_t next;
 
-    /* Until it is connected, the socket hears answers to the other threads as well. */
+    /* Use a unique ID: until it is connected, the socket also receives the replies for other threads. */
     r.id = p->id ^ (uint64_t)(uintptr_t)path;
     if (r.fd < 0 || r.packet == NULL) {
         path->pings.error = r.fd < 0 ? errno : ENOMEM;
@@ -277,7 +279,7 @@ void probe_ping(const struct probe *p, struct path *path)
 /* ---- ports: each side listens while the other one connects ---- */
 
 #define AGAIN_MS 150
-#define ANSWERS  4 /* the clock is read from the fastest */
+#define ANSWERS  4 /* the fastest reply gives the clock offset */
 
 static bool wait_for(int fd, short events, int64_t until_ms)
 {
@@ -287,10 +289,10 @@ static bool wait_for(int fd, short events, int64_t until_ms)
     return left > 0 && poll(&p, 1, (int)left) > 0;
 }
 
-/* The other clock, as it was in the middle between question and answer. */
+/* Estimates the peer's clock offset, assuming that the peer read its clock halfway through the round trip. */
 static void read_clock(struct path *path, int64_t asked_us, const struct probe_note *n)
 {
-    static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* two threads ask the same host */
+    static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* the UDP and TCP tests share a path */
     int64_t delay = probe_clock_us() - asked_us + 1;
 
     (void)pthread_mutex_lock(&mutex);
@@ -308,7 +310,7 @@ static const char *refusal(int error)
                                                                               : "silent";
 }
 
-/* Sends a question and waits for its answer. Returns 0 or errno. */
+/* Sends a test datagram and waits for the reply. Returns 0 or an errno value. */
 static int ask(int fd, uint64_t id, struct probe_note *n, int64_t until_ms)
 {
     *n = (struct probe_note){.id = id};
@@ -324,8 +326,8 @@ static int ask(int fd, uint64_t id, struct probe_note *n, int64_t until_ms)
     return n->id == id ? 0 : EPROTO;
 }
 
-/* The questions come from a port of their own: had this host sent from corosync's, its firewall would let
- * through what comes to there. */
+/* Sends from an ephemeral port. Sending from corosync's port would make a stateful firewall on this host
+ * admit incoming packets to that port, and so falsify the peer's test. */
 void probe_udp(const struct probe *p, struct path *path)
 {
     union address to = address_with_port(&path->to, PORT_COROSYNC);
@@ -351,7 +353,7 @@ void probe_udp(const struct probe *p, struct path *path)
     path->port[PORT_COROSYNC] = answers > 0 ? "open" : refusal(error);
 }
 
-/* 0: connected; else errno. */
+/* Returns 0 once connected, or an errno value. */
 static int try_connect(int fd, const union address *to, int64_t until_ms)
 {
     int error = 0;
@@ -369,7 +371,7 @@ static int try_connect(int fd, const union address *to, int64_t until_ms)
     return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 ? error : errno;
 }
 
-/* One connection. Returns 0 or errno. */
+/* Makes one connection attempt. Returns 0 or an errno value. */
 static int try_tcp(const struct probe *p, struct path *path, enum probe_port port)
 {
     union address to = address_with_port(&path->to, port);

@@ -14,7 +14,7 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 
-#define OUTPUT_MS    6000 /* busy hosts take their time to load a program */
+#define OUTPUT_MS    6000 /* a busy host can be slow to load a program */
 #define SETTINGS_MAX (1 << 20)
 
 struct json_object *read_child(struct bounded_child *child)
@@ -49,7 +49,7 @@ int64_t read_number(const char *path)
     return end != line ? n : -1;
 }
 
-/* What the child becomes. */
+/* The argument vector that the child process executes. */
 static const char *const *program;
 
 static int become(void)
@@ -63,7 +63,7 @@ static int become(void)
     return 127;
 }
 
-static long until; /* ocf_now_ms(); 0: no limit but each program's own */
+static long until; /* deadline by ocf_now_ms(); 0 for no overall limit */
 
 void read_within(long ms)
 {
@@ -91,7 +91,7 @@ bool read_output(const char *const *args, char *out, size_t size)
     return is;
 }
 
-/* systemctl prints a block for each unit, with an empty line between them. */
+/* Parses one unit's block of `systemctl show`. Blocks are separated by empty lines. */
 static void take_unit(char *block, struct json_object *o)
 {
     char id[256] = "", active[32] = "", enabled[32] = "", loaded[32] = "";
@@ -132,7 +132,7 @@ void read_units(const char *const *units, struct json_object *o)
     }
 }
 
-/* The value of a line `KEY = VALUE` in place, or NULL: it sets something else. */
+/* Returns the value of a line `KEY = VALUE`, terminated in place, or NULL if the line does not set `key`. */
 static char *value_of(char *line, const char *key)
 {
     size_t n = strlen(key);

@@ -1,6 +1,4 @@
-/*
- * read.h - facts as the system tells them: small files, programs, systemd's units, settings.
- */
+/* read.h - helpers that read system information from small files, programs, systemd units and settings. */
 #ifndef CLUSTERD_AGENTS_HOST_READ_H
 #define CLUSTERD_AGENTS_HOST_READ_H
 
@@ -8,28 +6,32 @@
 #include "common/buf.h"
 #include "host/host.h"
 
-/* What a child has printed as JSON, owned by the caller; NULL: it has failed, or did not end in time. */
+/* Waits for a child and parses its output as JSON, owned by the caller. Returns NULL if the child failed
+ * or timed out. */
 struct json_object *read_child(struct bounded_child *child);
-/* The first line of a small file without its end; false, and "": there is none. */
+/* Reads the first line of a file, without the newline. Returns false and sets `out` to "" if there is
+ * none. */
 bool read_line(const char *path, char *out, size_t size);
-/* The number that a file begins with; -1: there is none. */
+/* Returns the number at the start of a file, or -1 if there is none. */
 int64_t read_number(const char *path);
-/* All programs that this process runs from now on get ms together; one that has none left is not run. */
+/* Sets a total time limit for all programs that this process runs from now on. After it, no program is
+ * started. */
 void read_within(long ms);
-/* All that the program prints within 6 s, with a NUL; false: it is not there, or has failed. args ends with
- * NULL. The caller ends out. */
+/* Runs a program for at most 6 s, and stores its NUL-terminated output. Returns false if the program is
+ * missing or fails. `args` is NULL-terminated. The caller must release `out`. */
 bool read_program(const char *const *args, struct buf *out);
-/* Its first line; "" with false. */
+/* Like read_program(), but returns only the first line. On failure, `out` is "". */
 bool read_output(const char *const *args, char *out, size_t size);
-/* A member for each unit that systemd knows, {"UNIT": {"active": "inactive", "enabled": "disabled"}}; units
- * ends with NULL. */
+/* Adds a member to `o` for each unit that systemd has loaded: {"UNIT": {"active": "inactive", "enabled":
+ * "disabled"}}. `units` is NULL-terminated. */
 void read_units(const char *const *units, struct json_object *o);
 /*
- * Members for the keys that a file of lines `KEY = VALUE` sets (also `KEY="VALUE"`), as texts without their
- * quotes; the last one counts. keys ends with NULL: a file may hold passwords, so nothing else is taken.
+ * Adds a string member to `o` for each of `keys` that the file sets, as `KEY = VALUE` or `KEY="VALUE"`.
+ * The last assignment wins. Other keys are not read, because the file may contain passwords. `keys` is
+ * NULL-terminated.
  */
 void read_settings(const char *path, const char *const *keys, struct json_object *o);
-/* The same for clusterd.conf, as the daemon reads it. */
+/* Like read_settings(), for clusterd.conf as the daemon parses it. */
 void read_clusterd_settings(const char *const *keys, struct json_object *o);
 
 /* Microseconds of CLOCK_MONOTONIC. */

@@ -12,10 +12,10 @@
 #include "common/cleanup.h"
 #include "common/rc.h"
 
-#define DRY_RUN   "dry-run" /* files */
+#define DRY_RUN   "dry-run" /* file names in UPDATE_DIR */
 #define PLANNED   "planned"
 #define ANSWER_MS 12000              /* clusterd gives the action `packages` 24 s */
-#define STEP_MS   (115L * 60 * 1000) /* a little less than clusterd gives a step */
+#define STEP_MS   (115L * 60 * 1000) /* slightly less than clusterd's timeout for a step */
 
 /* ---- the tasks ---- */
 
@@ -66,7 +66,7 @@ static int task_list(struct json_object *request, struct json_object *result, st
         }
     }
     if (!dry_run && list_length(list) == 0) {
-        update_remove(DRY_RUN); /* no step will run here */
+        update_remove(DRY_RUN); /* no update step will run on this host */
     }
     put_text(stored, "list", get_text(request, "list"));
     return update_save(dry_run ? DRY_RUN : PLANNED, stored, err);
@@ -83,7 +83,7 @@ static int take_planned(struct json_object *request, bool download_only, struct 
     if (list == NULL || strcmp(list, get_text(request, "list")) != 0) {
         return err_set(err, RC_NOT_FOUND, "the host no longer has the list of packages for this update");
     }
-    update_remove(DRY_RUN); /* it is used up, also if apt can no longer install it */
+    update_remove(DRY_RUN); /* consumed, even if apt can no longer install it */
     rc = apt_remaining(get_json(planned, "packages"), &remaining, err);
     put_int(result, "packages", (int64_t)list_length(remaining));
     rc = rc != 0 || list_length(remaining) == 0 ? rc : apt_install(remaining, download_only, err);
@@ -113,7 +113,7 @@ int update_task(const char *name)
     return work != NULL ? task_serve(name, work) : 2;
 }
 
-/* ---- for clusterctl ---- */
+/* ---- the action that clusterctl runs ---- */
 
 int update_packages(struct json_object *request, struct json_object *result, struct err *err)
 {
@@ -132,7 +132,7 @@ int update_packages(struct json_object *request, struct json_object *result, str
     return rc == RC_BUSY ? 0 : rc;
 }
 
-/* ---- for clusterd ---- */
+/* ---- the steps that clusterd runs ---- */
 
 struct step {
     char id[64];

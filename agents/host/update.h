@@ -1,14 +1,14 @@
 /*
  * update.h - the part of the program `host` that updates this host (N8).
  *
- *   update.c          the actions
- *   update_task.c     runs long work in a process that outlives clusterd
- *   update_apt.c      lists, downloads and installs packages
- *   update_list.c     reads apt's list of packages
- *   update_replay.c   compares the decisions of two versions of clusterd
- *   update_verify.c   compares the host with its state before the update
+ *     update.c         the actions
+ *     update_task.c    runs long tasks in a process that outlives clusterd
+ *     update_apt.c     lists, downloads and installs packages
+ *     update_list.c    parses apt's list of packages
+ *     update_replay.c  compares the decisions of two versions of clusterd
+ *     update_verify.c  compares the host with its state before the update
  *
- * Their files are in UPDATE_DIR. Functions that return an int return 0, or a code of rc.h with err set.
+ * All state files are in UPDATE_DIR. Functions of type int return 0, or a code of rc.h with err set.
  */
 #ifndef CLUSTERD_AGENTS_HOST_UPDATE_H
 #define CLUSTERD_AGENTS_HOST_UPDATE_H
@@ -20,17 +20,19 @@
 /* ---- update.c ---- */
 
 /*
- * The action `packages`, which clusterctl repeats while the result is {"pending": true}:
- * {"list": NUMBER, "dry_run": BOOL, "replay": BOOL, "program": PATH or none}:
- * {"packages": [{"name", "from", "to"}…], "needs_reboot", "dry_run_ms", "newer", "replay"}
- * A dry run stores its list. Otherwise that stored list, or a new one, is kept for the update with this
+ * The action `packages` lists the pending upgrades. clusterctl repeats it while the result is {"pending":
+ * true}.
+ * - Request: {"list": NUMBER, "dry_run": BOOL, "replay": BOOL, "program": optional PATH}
+ * - Result: {"packages": [{"name", "from", "to"}…], "needs_reboot", "dry_run_ms", "newer", "replay"}
+ *
+ * A dry run stores its list. A real run keeps that stored list, or a new one, for the update with this
  * number.
  */
 int update_packages(struct json_object *request, struct json_object *result, struct err *err);
 /*
- * `host update-STEP`, a job of clusterd. It reads one line, "ID LIST CHANGED PATIENCE_MS [PROGRAM]": the
- * update, its list of packages, and 1 if an installation has begun here and was not verified. Returns the
- * exit status.
+ * clusterd runs `host update-STEP` as a job. It reads one line, "ID LIST CHANGED PATIENCE_MS [PROGRAM]".
+ * ID identifies the update, and LIST its package list. CHANGED is 1 if an installation has begun on this
+ * host and was not verified. Returns the exit status.
  */
 int update_step(const char *step);
 /* `host update-task NAME`, the process that task_await() starts. Returns the exit status. */
@@ -40,33 +42,33 @@ int update_task(const char *name);
 
 typedef int task_work(struct json_object *request, struct json_object *result, struct err *err);
 
-/* A file in UPDATE_DIR. The caller owns the result; NULL: there is no such file. */
+/* Loads a JSON file from UPDATE_DIR. The caller owns the result. Returns NULL if there is no such file. */
 struct json_object *update_load(const char *name);
 int update_save(const char *name, struct json_object *value, struct err *err);
 void update_remove(const char *name);
 
 /*
- * Starts the task, unless it was started with this id before, and adds its result to `result`. RC_BUSY: it is
- * still running after wait_ms. A task that was interrupted fails; it never runs twice.
+ * Starts the task, unless it was already started with this id, and adds its result to `result`. Returns
+ * RC_BUSY if it is still running after wait_ms. An interrupted task fails; it never runs twice.
  */
 int task_await(const char *name, const char *id, struct json_object *request, long wait_ms,
                struct json_object *result, struct err *err);
 int task_serve(const char *name, task_work *work);
-/* Within a task: runs a program, whose output goes to the task's log. */
+/* Runs a program from within a task. The output goes to the task's log. */
 int task_program(const char *const *args, struct err *err);
 
 /* ---- update_list.c ---- */
 
-/* [{"name", "from", "to"}…] from the output of `apt-get --simulate`; a new package has no "from". The caller
- * owns it. NULL: a line about a package is malformed. */
+/* Parses the output of `apt-get --simulate` into [{"name", "from", "to"}…]; a new package has no "from".
+ * The caller owns the result. Returns NULL if a package line is malformed. */
 struct json_object *apt_read_list(const char *text);
 bool apt_list_has(struct json_object *list, struct json_object *package);
 
 /* ---- update_apt.c; the caller owns the lists ---- */
 
-/* What an upgrade would install. refresh: the package indexes are downloaded first. */
+/* Lists the packages that an upgrade would install. With `refresh`, first downloads the package indexes. */
 int apt_list(bool refresh, struct json_object **list, struct err *err);
-/* What remains to be installed of the list. Fails if that would need a package that is not listed. */
+/* Lists the packages of `list` that are not yet installed. Fails if they would need an unlisted package. */
 int apt_remaining(struct json_object *list, struct json_object **remaining, struct err *err);
 int apt_install(struct json_object *list, bool download_only, struct err *err);
 /* Fails if a package is half installed. */
@@ -75,14 +77,17 @@ bool host_needs_reboot(void);
 
 /* ---- update_replay.c ---- */
 
-/* {"entries": N, "differing": N, "differences": [{"running", "new"}…]} or {"error"}; the caller owns it. */
+/* Replays the journal with the installed clusterd and with `version`. Returns {"entries": N, "differing":
+ * N, "differences": [{"running", "new"}…]} or {"error"}, owned by the caller. */
 struct json_object *replay_compare(const char *version);
 
 /* ---- update_verify.c ---- */
 
-/* keep: an earlier record counts, because the host has not passed its checks since. */
+/* Records the host's state before an update. With `keep`, an earlier record stays, because the host has
+ * not passed its checks since. */
 int verify_record(bool keep, struct err *err);
-/* Repeats the comparison for up to patience_ms, because a host needs some time after a boot. */
+/* Compares the host with the record. Retries for up to patience_ms, because a host needs time to settle
+ * after a boot. */
 int verify_compare(long patience_ms, struct err *err);
 
 #endif

@@ -17,7 +17,7 @@ static void set_environment(void)
     (void)setenv("DEBIAN_FRONTEND", "noninteractive", 1);
     (void)setenv("APT_LISTCHANGES_FRONTEND", "none", 1);
     (void)setenv("UCF_FORCE_CONFFOLD", "1", 1);
-    (void)setenv("NEEDRESTART_MODE", "l", 1); /* it only lists; a reboot follows instead */
+    (void)setenv("NEEDRESTART_MODE", "l", 1); /* only list services; the host is rebooted instead */
 }
 
 static int simulate(const char *const *args, struct json_object **list, struct err *err)
@@ -34,8 +34,9 @@ static int simulate(const char *const *args, struct json_object **list, struct e
 }
 
 /*
- * Runs `apt-get install` for the listed versions; with `simulated`, that gets what it would install. New
- * packages come in as dependencies, so that apt keeps them marked as automatically installed.
+ * Runs `apt-get install` for the listed versions. If `simulated` is not NULL, it receives the packages
+ * that would be installed. New packages are pulled in as dependencies, so that apt marks them as
+ * automatically installed.
  */
 static int install(struct json_object *list, const char *mode, struct json_object **simulated,
                    struct err *err)
@@ -76,7 +77,7 @@ static int install(struct json_object *list, const char *mode, struct json_objec
 
 int apt_list(bool refresh, struct json_object **list, struct err *err)
 {
-    /* By default, apt-get reports success although it could not reach a repository. */
+    /* By default, apt-get reports success even if it could not reach a repository. */
     static const char *const update[] = {"apt-get", "update", "--quiet", "--error-on=any", NULL};
     static const char *const upgrade[] = {"apt-get", "upgrade", "--simulate", "--with-new-pkgs", NULL};
     AUTO_JSON struct json_object *upgrades = NULL;
@@ -122,7 +123,7 @@ int apt_audit(struct err *err)
     return rc;
 }
 
-/* A newer kernel or microcode, or services that still use replaced libraries. */
+/* True if there is a newer kernel or microcode, or if services still use replaced libraries. */
 bool host_needs_reboot(void)
 {
     static const char *const ask[] = {"needrestart", "-b", "-r", "l", NULL};

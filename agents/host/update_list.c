@@ -1,4 +1,4 @@
-/* update_list.c - the packages in the output of `apt-get --simulate`. */
+/* update_list.c - parses the package list in the output of `apt-get --simulate`. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,7 +9,8 @@
 #define NAME    "%127[a-z0-9+.:-]"
 #define VERSION "%127[A-Za-z0-9+.:~-]"
 
-/* "Inst libc6 [2.36-9] (2.36-9+deb12u1 Debian:12.1/stable [amd64])". NULL: it is malformed. */
+/* Parses a line such as "Inst libc6 [2.36-9] (2.36-9+deb12u1 Debian:12.1/stable [amd64])". Returns NULL if
+ * it is malformed. */
 static struct json_object *read_package(const char *line)
 {
     char name[128], from[128], to[128], end = '\0';

@@ -1,4 +1,7 @@
-/* update_replay.c - the installed clusterd and the one in a new package replay a copy of the journal. */
+/*
+ * update_replay.c - replays a copy of the journal with the installed and the new clusterd, and compares
+ * their decisions.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /*
- * update_task.c - long work in a process of its own, so that a restart of clusterd neither ends nor repeats
- * it.
+ * update_task.c - runs long tasks in a separate process, so that a restart of clusterd neither kills nor
+ * repeats them.
  *
- * NAME.json holds the task's id and request, then that it has started, and at last its result. It is written
- * only under the lock NAME.lock, which the task holds while it works.
+ * NAME.json first holds the task's id and request, then a "started" flag, and finally the result. It is
+ * written only under the lock NAME.lock, which the task holds while it runs.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,12 +22,12 @@
 #include "host/update.h"
 
 #define POLL_MS       200
-#define START_MS      10000 /* for the process to begin its work */
+#define START_MS      10000 /* time for the new process to start its task */
 #define START_TRIES   3
 #define LOG_TAIL_SIZE 4096
 #define NAME_BYTES    (sizeof UPDATE_DIR + 64)
 
-static char log_path[NAME_BYTES]; /* of the task that this process serves */
+static char log_path[NAME_BYTES]; /* log of the task that this process runs */
 
 static const char *path_of(const char *name, const char *ending, char out[NAME_BYTES])
 {
@@ -58,7 +58,7 @@ void update_remove(const char *name)
     (void)unlink(path_of(name, ".json", path));
 }
 
-/* ---- whoever waits for it ---- */
+/* ---- starting a task and waiting for it ---- */
 
 static int start(const char *name, struct err *err)
 {
@@ -72,7 +72,8 @@ static int start(const char *name, struct err *err)
     return program_run(access("/run/systemd/system", F_OK) == 0 ? by_systemd : detached, err);
 }
 
-/* Under the lock. RC_NOT_FOUND: the task has yet to start. */
+/* Reads the task's result, or registers the task if its id is new. The caller holds the lock. Returns
+ * RC_NOT_FOUND if the task has not started yet. */
 static int look(const char *name, const char *id, struct json_object *request, struct json_object *result,
                 struct err *err)
 {
@@ -136,7 +137,8 @@ int task_await(const char *name, const char *id, struct json_object *request, lo
 
 /* ---- the task's process ---- */
 
-/* apt's last line says only that dpkg has failed, so dpkg's own line is preferred. */
+/* Extracts the cause of a failure from the log. Prefers dpkg's own error, because apt's last line says
+ * only that dpkg failed. */
 static void read_cause(char *out, size_t size)
 {
     char tail[LOG_TAIL_SIZE];
@@ -199,7 +201,7 @@ int task_serve(const char *name, task_work *work)
     if (!open_log(name) || update_save(name, task, &err) != 0) {
         return 1;
     }
-    (void)fcntl(lock, F_SETFD, FD_CLOEXEC); /* a daemon that the update starts must not keep it */
+    (void)fcntl(lock, F_SETFD, FD_CLOEXEC); /* a daemon started by the update must not inherit the lock */
     (void)setenv("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", 1);
     if (work(get_json(task, "request"), result, &err) == 0) {
         put_json(task, "result", json_object_get(result));

@@ -1,4 +1,7 @@
-/* update_verify.c - has the host lost anything that VMs need, and does `validate` find anything new? */
+/*
+ * update_verify.c - checks that an updated host has lost nothing that VMs need, and that `validate` finds
+ * no new problem.
+ */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -18,7 +21,8 @@ static const struct {
     const char *key, *what;
 } lists[] = {{"bridges", "bridges"}, {"features", "CPU features"}, {"machines", "machine types"}};
 
-/* Every update causes these warnings: versions differ between the hosts, or a reboot was not allowed. */
+/* True for a warning that every update causes: versions differ between the hosts, or a reboot was not
+ * allowed. */
 static bool is_expected(const char *topic, struct json_object *test)
 {
     static const char *const tests[] = {"distribution", "kernel", "corosync", "libvirt", "qemu", "reboot"};
@@ -31,7 +35,8 @@ static bool is_expected(const char *topic, struct json_object *test)
     return false;
 }
 
-/* The texts contain measurements, so findings are only counted, by test, host and result. */
+/* Groups findings by test, host and result. Only their numbers are compared, because the texts contain
+ * measurements. */
 static void add_finding(struct json_object *findings, const char *topic, struct json_object *test)
 {
     const char *host = get_text(test, "host"), *seen = get_text(test, "seen");
@@ -54,7 +59,7 @@ static void add_finding(struct json_object *findings, const char *topic, struct 
 static int add_findings(struct json_object *state, struct err *err)
 {
     static const char *const validate[] = {
-        "sh", "-c", "\"$0\" --json validate || true", /* a failed test is no error here */
+        "sh", "-c", "\"$0\" --json validate || true", /* a failed test is not an error here */
         CLUSTERD_CTL_PROGRAM, NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     AUTO_JSON struct json_object *report = NULL;
@@ -121,7 +126,8 @@ static bool has(struct json_object *list, struct json_object *value)
     return false;
 }
 
-/* The texts in `all` that `some` lacks, with commas. */
+/* Writes the strings in `all` that are missing from `some`, separated by commas. Returns false if there
+ * are none. */
 static bool say_missing(struct json_object *all, struct json_object *some, char *out, size_t size)
 {
     size_t len = 0;
