@@ -14,10 +14,11 @@
 
 #define ROWS_MAX     64
 #define LOCK_WAIT_MS 5000
-#define ASKED_S      60 /* what most guests take to shut down */
+#define ASKED_S      60 /* most guests shut down within this time */
 #define LOOK_MS      100
 
-/* One process runs one action, and the callbacks of ocf.h and bounded.h take no argument. */
+/* Global, because a process runs only one action and the callbacks of ocf.h and bounded.h take no
+ * argument. */
 static const struct action_row *const *all_rows;
 static struct action current;
 static int lock_fd = -1;
@@ -27,7 +28,7 @@ static bool needs(const struct action *a, unsigned need)
     return (a->row.needs & need) == need;
 }
 
-/* ---- in the child ---- */
+/* ---- in the child process ---- */
 
 int action_unmet(struct action *a, enum action_unmet what)
 {
@@ -126,7 +127,7 @@ static int execute(void)
     return rc;
 }
 
-/* ---- the lock ---- */
+/* ---- the VM's lock ---- */
 
 void action_note_lock(void)
 {
@@ -139,10 +140,9 @@ void action_note_stop(void)
 }
 
 /*
- * Before a VM is moved: one that was asked to shut down, by a stop that was called off since (S2), may do so
- * all the same. Of its end the other host would know only that the guest shut down, as if its owner had
- * wanted it off. So this waits for that end, a minute at most. OCF_SUCCESS: it runs on; else fails, as it has
- * ended.
+ * Before a migration, waits up to a minute for the result of a cancelled stop (S2). The guest may still
+ * obey the shutdown request, and the target host would take that for a deliberate shutdown by the VM's
+ * owner. Returns OCF_SUCCESS if the VM keeps running, and fails if it has stopped.
  */
 static int await_pending_stop(void)
 {
@@ -163,15 +163,15 @@ static int await_pending_stop(void)
                             vm.name, ocf_action());
         }
         if (found < 0 || qemu_began(q.pid) >= noted) {
-            break; /* that was an earlier life, and it has come back by a migration */
+            break; /* the stop was for an earlier QEMU process */
         }
         ocf_sleep_ms(LOOK_MS);
     }
     return OCF_SUCCESS;
 }
 
-/* D9: the storage may have been replaced since the cluster verified it. A read that fails delays a launch,
- * but does not hold up a VM that already exists here. */
+/* Checks that the volumes were not replaced since the cluster verified them (D9). A read error fails the
+ * action only if the VM has no QEMU process on this host. */
 static int check_volumes(void)
 {
     struct err e = ERR_INIT;
@@ -202,8 +202,8 @@ static int execute_locked(void)
 }
 
 /*
- * Runs an action that changes the VM: takes its lock (C3), makes sure that whoever launched us still lives,
- * then runs it in a child that inherits the lock and is left behind with it when libvirtd hangs.
+ * Runs an action that changes the VM. Takes the VM's lock (C3), checks that the launching process is still
+ * alive, and runs the action in a child. If libvirtd hangs, the child is left running and keeps the lock.
  */
 static int run_locked(const struct bounded_last *last)
 {
@@ -221,9 +221,9 @@ static int run_locked(const struct bounded_last *last)
     }
     lock_note(lock_fd, ocf_action());
     /*
-     * C3: between the daemon's fork and our lock nobody can see us. If the daemon has died in that time, its
-     * successor may have found the lock free and called the VM absent; so only now, with the lock, it counts
-     * that it lives.
+     * This agent is invisible between clusterd's fork and taking the lock. If clusterd died in that time,
+     * its successor may have found the lock free and reported the VM as absent. So check the launcher only
+     * now, with the lock held (C3).
      */
     if (launcher && getppid() != launcher) {
         return ocf_fail(OCF_ERR_GENERIC,
@@ -233,9 +233,9 @@ static int run_locked(const struct bounded_last *last)
     return bounded_run(execute_locked, BOUNDED_LEAVE, "libvirtd", last);
 }
 
-/* ---- in the agent ---- */
+/* ---- in the agent's main process ---- */
 
-/* Returns like a row's prepare(). */
+/* Reads and checks the action's parameters. Returns like a row's prepare(). */
 static int read_input(struct action *a)
 {
     int rc = needs(a, NEEDS_IMAGE_GUARD) ? images_guard() : OCF_SUCCESS;
@@ -270,7 +270,7 @@ static int supervise(struct action *a)
     if (row->hangs != NULL) {
         return bounded_run(execute, BOUNDED_KILL, row->hangs, NULL);
     }
-    assert(!needs(a, NEEDS_LIBVIRT) && row->remote == NULL); /* they could hang the agent */
+    assert(!needs(a, NEEDS_LIBVIRT) && row->remote == NULL); /* without a child, they could hang the agent */
     return execute();
 }
 
@@ -299,7 +299,7 @@ static int dispatch(void)
     const struct action_row *const *row = all_rows;
     int rc;
 
-    while (strcmp((*row)->name, ocf_action()) != 0) { /* ocf_main() has found the name among them */
+    while (strcmp((*row)->name, ocf_action()) != 0) { /* ocf_main() has validated the name */
         row++;
     }
     current.row = **row;

@@ -30,17 +30,18 @@
 #include "common/rc.h"
 #include "vm/vm.h"
 
-/* In the order in which they are met. Some include an earlier one. */
+/* An action's preconditions, in the order in which the framework satisfies them. Some imply an earlier
+ * one. */
 enum action_needs {
-    /* D11: fail if only the running VM still has one of its images. */
+    /* Fail if the running VM holds the only copy of one of its images (D11). */
     NEEDS_IMAGE_GUARD = 1 << 0,
-    /* vm_identify() */
+    /* Identify the VM with vm_identify(). */
     NEEDS_UUID = 1 << 1,
-    /* vm_configure() */
+    /* Load the VM's definition with vm_configure(). */
     NEEDS_DEFINITION = 1 << 2,
-    /* The definition passes domain_safe() (C4, S8). */
+    /* The definition must pass domain_safe() (C4, S8). */
     NEEDS_SAFE_DEFINITION = 1 << 3 | NEEDS_DEFINITION,
-    /* a->paths; with NEEDS_PATH_PAIRS, sources and destinations alternate. */
+    /* Read a->paths. With NEEDS_PATH_PAIRS, sources and destinations alternate. */
     NEEDS_PATHS = 1 << 4,
     NEEDS_PATH_PAIRS = 1 << 5 | NEEDS_PATHS,
     /* The action is cancelled if the process that launched the agent exits. */
@@ -52,32 +53,32 @@ enum action_needs {
      * the deadline keeps running and holds the lock. Without this need it is killed.
      */
     NEEDS_LOCK = 1 << 8,
-    /* a->conn */
+    /* Connect to libvirt: a->conn. */
     NEEDS_LIBVIRT = 1 << 9,
-    /* a->dom, which is NULL if the VM is not active on this host. */
+    /* Look up a->dom, which is NULL if the VM is not active on this host. */
     NEEDS_DOMAIN = 1 << 10 | NEEDS_LIBVIRT,
-    /* a->dom is not NULL. The VM may be paused. */
+    /* Require that a->dom is not NULL. The VM may be paused. */
     NEEDS_RUNNING = 1 << 11 | NEEDS_DOMAIN,
-    /* vm.name becomes the name of a->dom, if there is one. */
+    /* Set vm.name to the name of a->dom, if the VM is active. */
     NEEDS_LIVE_NAME = 1 << 12 | NEEDS_DOMAIN,
-    /* a->live, by vm_load_live(), if there is an a->dom. */
+    /* Load a->live with vm_load_live(), if the VM is active. */
     NEEDS_LIVE_XML = 1 << 13 | NEEDS_DOMAIN,
 };
 
-/* Why run() cannot be called, and what action_unmet() reports. */
+/* The precondition that failed, so that run() cannot be called. */
 enum action_unmet {
-    UNMET_LIBVIRT,  /* no connection: a->error */
-    UNMET_LOOKUP,   /* unknown whether the VM is active: "cannot ask libvirt about it" */
-    UNMET_RUNNING,  /* "cannot ACTION it: it does not run on this host" */
-    UNMET_LIVE_XML, /* a->error, as if run() had failed */
-    UNMET_REMOTE,   /* nothing: open() has printed the reason */
+    UNMET_LIBVIRT,  /* no libvirt connection; see a->error */
+    UNMET_LOOKUP,   /* libvirt did not say whether the VM is active */
+    UNMET_RUNNING,  /* the VM is not running on this host */
+    UNMET_LIVE_XML, /* the live XML could not be read; see a->error */
+    UNMET_REMOTE,   /* remote->open() failed and has printed the reason */
 };
 
 struct action;
 
 /* Connects to a host outside the cluster. agents/external/ implements it. */
 struct action_remote {
-    int (*open)(struct action *a);   /* sets a->remote; OCF_SUCCESS, or prints the exit reason */
+    int (*open)(struct action *a);   /* sets a->remote; returns OCF_SUCCESS or prints the reason */
     void (*close)(struct action *a); /* also called after open() has failed */
 };
 
@@ -92,20 +93,21 @@ struct action_row {
     const char *params[ACTION_PARAMS_MAX]; /* parameters that must be set */
     const struct action_remote *remote;
 
-    const char *hangs;               /* what to blame for a timeout; with NEEDS_LOCK, only after silence */
-    long silence_ms;                 /* if not 0: for bounded_by_silence_if_long() */
+    const char *hangs; /* what to blame for a timeout; with NEEDS_LOCK, only for a silent child */
+    long silence_ms;   /* if not 0, passed to bounded_by_silence_if_long() */
     struct bounded_last last_resort; /* optional, with NEEDS_LOCK */
     const char *failure;             /* if set, a->error is printed as "VM 'NAME': FAILURE: ERROR" */
 
-    /* Optional. Checks parameters, and may adjust a->row. A negative code is OCF_ERR_CONFIGURED, without
-     * `failure`. */
+    /* Optional. Checks parameters, and may adjust a->row. A negative result becomes OCF_ERR_CONFIGURED,
+     * and is printed without the `failure` prefix. */
     int (*prepare)(struct action *a);
-    /* Optional. Called instead of run() and must fail. The default is action_unmet(). */
+    /* Optional. Called instead of run() if a precondition fails, and must return a failure. The default is
+     * action_unmet(). */
     int (*unmet)(struct action *a, enum action_unmet what);
-    /* A negative code is OCF_ERR_GENERIC. */
+    /* Performs the action. A negative result becomes OCF_ERR_GENERIC. */
     int (*run)(struct action *a);
-    /* Optional. Gets the exit code, also if the lock was not available. It sees nothing that the child set.
-     */
+    /* Optional. Called last with the exit code, even if the lock was not available. It runs in the parent
+     * process, and so sees nothing that the child set. */
     void (*finish)(struct action *a, int rc);
 };
 
@@ -124,15 +126,16 @@ struct action {
 int action_main(const struct ocf_agent *agent, const struct action_row *const *rows, size_t n, int argc,
                 char **argv);
 
-/* Reports the standard failure. An unmet() calls it for the cases that it does not word itself. */
+/* Reports the standard error for a failed precondition. A row's unmet() calls it for the cases that it
+ * does not handle itself. */
 int action_unmet(struct action *a, enum action_unmet what);
 /*
- * The unmet() of an action that launches a VM. Without libvirt and without a QEMU process it prints
- * "begun: no": the cluster withdraws its claim and tries another node (C1).
+ * The unmet() for an action that launches a VM. If libvirt is unreachable and the VM has no QEMU process,
+ * prints "begun: no", so that the cluster withdraws its claim and tries another node (C1).
  */
 int action_unmet_launch(struct action *a, enum action_unmet what);
 
-/* Records in the VM's lock that this action is working now, for NEEDS_NO_PENDING_STOP and cause.h. */
+/* Records this action and the current time in the VM's lock file, for NEEDS_NO_PENDING_STOP and cause.h. */
 void action_note_lock(void);
 /* Records that this action has stopped the VM, so that cause.h does not blame an operator. */
 void action_note_stop(void);

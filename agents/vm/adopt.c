@@ -1,4 +1,4 @@
-/* The actions for VMs that libvirt knows without clusterd: adopt and dump. */
+/* adopt.c - the actions `adopt` and `dump`, for VMs that were defined in libvirt outside the cluster. */
 #include <libvirt/virterror.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include "common/buf.h"
 #include "vm/action.h"
 
-/* ---- adopt: the VM belongs to the cluster from now on ---- */
+/* ---- adopt: puts the VM under the cluster's control ---- */
 
 #if LIBVIR_CHECK_VERSION(8, 9, 0)
 #define KEEP (VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM)
@@ -15,8 +15,8 @@
 #define KEEP VIR_DOMAIN_UNDEFINE_KEEP_NVRAM
 #endif
 
-/* libvirt deletes the TPM of a domain that it has no definition of when that ends, unless it is told to keep
- * it. */
+/* Returns true if libvirt would delete the VM's TPM state. It does so when a transient domain stops,
+ * unless the state is marked as persistent. */
 static bool would_lose_tpm(virDomainPtr dom)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
@@ -29,7 +29,8 @@ static bool would_lose_tpm(virDomainPtr dom)
     return lose;
 }
 
-/* So one that libvirt has no definition of gets one, until what the TPM holds is on the VM's volume. */
+/* Makes a transient domain persistent if it would lose its TPM state, until that state is copied to the
+ * VM's volume. */
 static void keep_tpm(virDomainPtr dom)
 {
     AUTO_FREE char *xml = virDomainIsActive(dom) == 1 && would_lose_tpm(dom)
@@ -45,9 +46,9 @@ static void keep_tpm(virDomainPtr dom)
 }
 
 /*
- * S1: with a definition of its own libvirt could start the VM here while it runs on another host. A VM that
- * runs goes on without one, as all do that the cluster has started. One with a managed save, or with
- * snapshots that only libvirt knows, is not removed: those would be lost.
+ * Removes libvirt's persistent definition, from which the VM could be started here while it runs on
+ * another host (S1). A running VM continues as a transient domain, like all VMs that the cluster starts.
+ * The definition stays if removing it would lose a managed save, snapshot metadata or TPM state.
  */
 static void undefine(virDomainPtr dom)
 {
@@ -80,7 +81,8 @@ bool vm_adopt(virDomainPtr dom)
     return true;
 }
 
-/* It need not run: a definition that libvirt starts at the next boot is enough to run the VM twice (S1). */
+/* Also handles a stopped VM, because libvirt's autostart at the next boot could make the VM run twice
+ * (S1). */
 static int adopt(struct action *a)
 {
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(a->conn, vm.uuid);
@@ -109,7 +111,7 @@ static int by_name(const void *a, const void *b)
     return strcmp(virDomainGetName(*(const virDomainPtr *)a), virDomainGetName(*(const virDomainPtr *)b));
 }
 
-/* The domains that libvirt has, for who asked for another one. */
+/* Reports that the requested domain does not exist, and lists the domains that libvirt has. */
 static int fail_unknown(virConnectPtr conn)
 {
     AUTO_FREE virDomainPtr *doms = NULL;
@@ -133,7 +135,8 @@ static int fail_unknown(virConnectPtr conn)
                     names.len > 0 ? (const char *)names.data : "");
 }
 
-/* A start would go on with old memory on disks that have been written since (S7). */
+/* Refuses a stopped VM with a managed save image. A later start from that image would combine old memory
+ * with newer disks (S7). */
 static int check_saved(virDomainPtr dom)
 {
     if (virDomainIsActive(dom) == 1 || virDomainHasManagedSaveImage(dom, 0) != 1) {
@@ -145,7 +148,8 @@ static int check_saved(virDomainPtr dom)
                     virDomainGetName(dom), virDomainGetName(dom), virDomainGetName(dom));
 }
 
-/* Of one that runs, as it runs; with the passwords of its consoles, or they would be lost. */
+/* Prints the domain XML, which is the live XML for a running VM. Includes console passwords, which would
+ * otherwise be lost. */
 static int print_xml(virDomainPtr dom)
 {
     unsigned flags = VIR_DOMAIN_XML_SECURE | (virDomainIsActive(dom) == 1 ? 0 : VIR_DOMAIN_XML_INACTIVE);

@@ -17,7 +17,8 @@ int app_http_status(const char *response)
     return 100 * (code[0] - '0') + 10 * (code[1] - '0') + (code[2] - '0');
 }
 
-/* Writes it in its canonical form, unless it would lead to this host or to many. */
+/* Writes the address to out in canonical form. Returns false for an invalid, loopback, link-local or
+ * multicast address. */
 static bool is_remote(int family, const char *text, char out[SUBNET_ADDRESS])
 {
     struct in6_addr a = IN6ADDR_ANY_INIT;

@@ -1,4 +1,4 @@
-/* app_answer.h - reads what a guest answers to an application check. A guest is not trusted. */
+/* app_answer.h - parses a guest's replies to application checks. These replies are untrusted input. */
 #ifndef CLUSTERD_AGENTS_APP_ANSWER_H
 #define CLUSTERD_AGENTS_APP_ANSWER_H
 
@@ -7,12 +7,13 @@
 #define APP_ADDRESSES_MAX 3
 #define APP_STATUS_BYTES  12 /* "HTTP/1.1 200" */
 
-/* The status code at the beginning of an HTTP response; 0: it has none. */
+/* Returns the status code at the start of an HTTP response, or 0 if there is no valid status line. */
 int app_http_status(const char *response);
 
 /*
- * The addresses in a reply to guest-network-get-interfaces, IPv4 first. Only interfaces with a MAC address
- * from the domain XML count, and no loopback, link-local or multicast address. Returns how many there are.
+ * Extracts the addresses from a reply to guest-network-get-interfaces, IPv4 first, and returns their
+ * number. Ignores interfaces whose MAC address is not in the domain XML, and loopback, link-local and
+ * multicast addresses.
  */
 unsigned app_guest_addresses(const char *reply, const char *xml, char out[APP_ADDRESSES_MAX][SUBNET_ADDRESS]);
 

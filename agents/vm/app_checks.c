@@ -1,4 +1,4 @@
-/* app_checks.c - probes the applications in guests, several at the same time (common/app_check.h). */
+/* app_checks.c - probes the applications in guests, several guests in parallel (common/app_check.h). */
 #include <errno.h>
 #include <libvirt/libvirt-qemu.h>
 #include <limits.h>
@@ -37,7 +37,7 @@ static struct result result(enum verdict verdict, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(r.text, sizeof r.text, fmt, ap);
     va_end(ap);
-    for (char *c = r.text; *c != '\0'; c++) { /* a part may come from the guest */
+    for (char *c = r.text; *c != '\0'; c++) { /* the text may include guest data */
         *c = (char)(*c >= ' ' && *c <= '~' ? *c : '?');
     }
     return r;
@@ -45,7 +45,7 @@ static struct result result(enum verdict verdict, const char *fmt, ...)
 
 /* ---- over the network ---- */
 
-/* 0, or an errno. */
+/* Waits for the events on the socket, up to the deadline `until`. Returns 0 or an errno value. */
 static int await_socket(int fd, short events, long until)
 {
     struct pollfd p = {.fd = fd, .events = events};
@@ -112,7 +112,8 @@ static struct result probe_address(const struct app_check *check, const char *ad
                                          : result(PASSED, "%s accepted a connection", where);
 }
 
-/* The address at which the check last passed, for when the guest agent hangs with the application. */
+/* Gets the path of the file with the address at which the check last passed. That address is used if the
+ * guest agent hangs along with the application. */
 static void address_file(const char *uuid, char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%s/%s.address", ocf_get("lock_dir"), uuid);
@@ -164,7 +165,8 @@ static struct result probe_guest(virDomainPtr dom, const char *uuid, const struc
 
 /* ---- through the guest agent ---- */
 
-/* The agent's "return" value, owned by the caller; NULL: *failure says why there is none. */
+/* Runs a guest agent command and returns its "return" value, which the caller owns. On failure, returns
+ * NULL and sets *failure. */
 static json_object *ask_agent(virDomainPtr dom, const char *command, json_object *arguments,
                               struct result *failure)
 {
@@ -181,7 +183,7 @@ static json_object *ask_agent(virDomainPtr dom, const char *command, json_object
 
         *failure = result(UNKNOWN, "the guest agent did not run the program: %s", virt_why());
         xml = why == GUEST_AGENT_NO_REPLY ? virDomainGetXMLDesc(dom, 0) : NULL;
-        if (xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL) { /* else it was stopped in order */
+        if (xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL) { /* else it was stopped cleanly */
             *failure = result(FAILED, "the guest agent does not respond");
         }
         return NULL;
@@ -236,7 +238,7 @@ static struct result probe_program(virDomainPtr dom, const struct app_check *che
 /* ---- the action ---- */
 
 struct work {
-    const char *at; /* the rest of the parameter `checks` */
+    const char *at; /* the unprocessed part of the parameter `checks` */
     pthread_mutex_t mutex;
 };
 
@@ -259,7 +261,8 @@ static struct result probe_vm(virConnectPtr *conn, const char *uuid, const struc
                                                                   : r;
 }
 
-/* Each thread has its own connection: see virt_beside(). */
+/* A worker thread that runs checks until none are left. Each thread has its own connection: see
+ * virt_beside(). */
 static void *work(void *arg)
 {
     static const char *const words[] = {"passed", "failed", "unknown"};
@@ -283,7 +286,7 @@ static void *work(void *arg)
                                           : result(UNKNOWN, "expected " APP_CHECK_FORMS);
         (void)pthread_mutex_lock(&w->mutex);
         printf("check %s %s %s\n", uuid, words[r.verdict], r.text);
-        (void)fflush(stdout); /* at the timeout, the results so far count */
+        (void)fflush(stdout); /* keeps the results so far after a timeout */
         (void)pthread_mutex_unlock(&w->mutex);
     }
 }

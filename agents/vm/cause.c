@@ -17,7 +17,7 @@
 #include "common/rc.h"
 
 #define GUESTS_LIST "/var/lib/libvirt/libvirt-guests"
-#define GUESTS_S    3600 /* libvirt-guests shuts down one after the other, each within five minutes */
+#define GUESTS_S    3600 /* libvirt-guests stops VMs in turn, up to five minutes each */
 #define LIST_MAX    65536
 #define LINE_SHOWN  160
 
@@ -40,16 +40,17 @@ static void set(struct cause *c, enum cause_kind kind)
     (void)snprintf(c->text, sizeof c->text, "%s", causes[kind].text);
 }
 
-/* What a log says of its last life. */
+/* What the domain's log says about the last QEMU run. */
 struct life {
-    char reason[32];       /* libvirt's word for its end */
-    int signal;            /* that QEMU was ended with, 0: none */
-    long pid;              /* who sent it */
-    char who[64];          /* … the program, as QEMU names it */
-    char last[LINE_SHOWN]; /* QEMU's last line before its end, which may be its reason */
+    char reason[32];       /* libvirt's shutdown reason */
+    int signal;            /* the signal that terminated QEMU; 0: none */
+    long pid;              /* the process that sent the signal */
+    char who[64];          /* that process's program, as logged by QEMU */
+    char last[LINE_SHOWN]; /* QEMU's last message, which may explain its exit */
 };
 
-/* QEMU's own line: neither libvirt's nor one of the arguments, nor what it says of its health at a start. */
+/* Returns true for a message from QEMU itself. Excludes libvirt's lines, the command line, and QEMU's
+ * startup warnings. */
 static bool is_qemus(const char *line)
 {
     size_t len = strlen(line);
@@ -58,7 +59,7 @@ static bool is_qemus(const char *line)
            strstr(line, "warning: ") == NULL && strstr(line, "char device redirected") == NULL;
 }
 
-/* Without its time and the program's name. */
+/* Returns the log line without its timestamp and program name. */
 static const char *bare(const char *line)
 {
     const char *colon = strstr(line, ": "), *qemu = strstr(line, "qemu");
@@ -112,7 +113,7 @@ static void killed(const struct life *life, struct cause *c)
                        "systemd on the host terminated QEMU (signal %d), as happens during a host shutdown",
                        life->signal);
     } else {
-        bool known = life->who[0] != '\0' && life->who[0] != '<'; /* it had ended before QEMU looked */
+        bool known = life->who[0] != '\0' && life->who[0] != '<'; /* "<…>": the sender had already exited */
 
         (void)snprintf(c->text, sizeof c->text, "process %ld%s%s%s on the host terminated QEMU (signal %d)",
                        life->pid, known ? " (" : "", known ? life->who : "", known ? ")" : "", life->signal);
@@ -139,7 +140,7 @@ void cause_in_log(const char *log, struct cause *c)
     if (c->kind != CAUSE_NO_LIFE && life.signal != 0 && !by_libvirt(&life)) {
         killed(&life, c);
     } else if (c->kind == CAUSE_CRASHED && life.signal != 0) {
-        set(c, CAUSE_PANICKED); /* QEMU has lived on, and libvirt has ended it for that */
+        set(c, CAUSE_PANICKED); /* the guest crashed, and libvirt terminated QEMU */
     } else if (c->kind == CAUSE_CRASHED && life.last[0] != '\0') {
         (void)snprintf(c->text, sizeof c->text, "QEMU crashed or was killed; its last log line was: %s",
                        life.last);
@@ -174,7 +175,7 @@ static bool by_guests(const char *uuid, time_t began, time_t ended)
            cause_is_guests((const char *)b.data, st.st_mtime, uuid, began, ended);
 }
 
-/* The kernel knows more of a crash than QEMU, which had no time to say a word. */
+/* Refines the cause of a crash from the kernel log, because QEMU had no time to log anything. */
 static void ask_kernel(const char *name, time_t ended, struct cause *c)
 {
     char line[LINE_SHOWN];
@@ -196,7 +197,7 @@ static void ask_kernel(const char *name, time_t ended, struct cause *c)
     }
 }
 
-/* An agent of ours has ended it so. */
+/* Returns true if the lock file's note shows that one of our agents saved or migrated the VM. */
 static bool is_ours(const char *note, const struct cause *c)
 {
     return (c->kind == CAUSE_SAVED && strstr(note, "(save)") != NULL) ||
@@ -220,7 +221,7 @@ bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct
         return false;
     }
     if (ended < noted) {
-        return true; /* that was an earlier life */
+        return true; /* the log is from an earlier run */
     }
     cause_in_log(log, c);
     if (c->kind == CAUSE_CRASHED) {
@@ -231,20 +232,21 @@ bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct
     return c->kind != CAUSE_NO_LIFE && !is_ours(last, c);
 }
 
-/* ---- the kernel's log ---- */
+/* ---- the kernel log ---- */
 
 #define RECORD_MAX  8192
-#define RECORDS_MAX 100000 /* more than the largest buffer of a kernel holds */
+#define RECORDS_MAX 100000 /* more than the largest kernel log buffer holds */
 #define SLACK_US    5000000LL
-#define DRIFT       10000 /* the log's clock is nobody's: it may be off by 0.01 % of the time since the boot */
+#define DRIFT       10000 /* the log's clock may drift by 1/10000 of the uptime */
 
-/* "machine-qemu\x2d3\x2dweb1.scope": letters and digits of the domain's name, cut after some. */
+/* Returns true if a systemd scope such as "machine-qemu\x2d3\x2dweb1.scope" belongs to the domain.
+ * Compares only letters and digits, and allows for a truncated name. */
 static bool is_scope_of(const char *scope, const char *name)
 {
     const char *end = strstr(scope, ".scope");
     size_t same = 0;
 
-    while (scope < end && !isdigit((unsigned char)*scope)) { /* \x2d is a hyphen, and no digit */
+    while (scope < end && !isdigit((unsigned char)*scope)) { /* \x2d is an escaped hyphen, not a digit */
         scope += strncmp(scope, "\\x2d", 4) == 0 ? 4 : 1;
     }
     while (scope < end && isdigit((unsigned char)*scope)) {
@@ -312,7 +314,8 @@ enum kernlog_said kernlog_find(const char *records, const char *name, long long 
     return found;
 }
 
-/* Each read gives one record, with lines for programs after its first. */
+/* Collects the first line of each kernel log record that mentions QEMU. Each read() returns one record;
+ * its further lines are metadata. */
 static void read_records(struct buf *out)
 {
     AUTO_CLOSE int fd = open("/dev/kmsg", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -322,7 +325,7 @@ static void read_records(struct buf *out)
         ssize_t n = read(fd, record, sizeof record - 1);
 
         if (n < 0 && errno == EPIPE) {
-            continue; /* it was overwritten meanwhile; the next one is there */
+            continue; /* the record was overwritten; read the next one */
         }
         if (n <= 0) {
             break;

@@ -1,6 +1,6 @@
 /*
- * cause.h - why a VM has ended that is gone from this host, by what the host still knows: libvirt's log of it
- * (base/qemu.h), the kernel's log, what libvirt-guests has noted.
+ * cause.h - finds out why a VM on this host has stopped. The sources are libvirt's log of the domain
+ * (base/qemu.h), the kernel log, and the list that libvirt-guests writes.
  */
 #ifndef CLUSTERD_AGENTS_CAUSE_H
 #define CLUSTERD_AGENTS_CAUSE_H
@@ -9,9 +9,9 @@
 #include <stddef.h>
 #include <time.h>
 
-/* X(word for programs, text for people: what has ended it, as after "because") */
+/* X(enum name, keyword for programs, message text that can follow "because") */
 #define CAUSES(X)                                                                                            \
-    /* its owner's wish; libvirt keeps no word of who has asked the guest */                                 \
+    /* deliberate; libvirt does not record who requested the shutdown */                                     \
     X(CAUSE_SHUTDOWN, "shutdown",                                                                            \
       "the guest OS shut down, either on its own or at the request of virsh or virt-manager")                \
     X(CAUSE_DESTROYED, "destroyed",                                                                          \
@@ -40,37 +40,41 @@ struct cause {
 };
 
 const char *cause_word(enum cause_kind kind);
-/* What the log of a domain (its last lines, a string) says of its last life's end. */
+/* Determines the cause of the last QEMU exit from `log`, the tail of the domain's log. */
 void cause_in_log(const char *log, struct cause *c);
 /* The last line that QEMU wrote to the domain's log since it was last started. False: there is none. */
 bool cause_last_line(const char *name, char *line, size_t size);
-/* Whether libvirt-guests was shutting this VM down when it ended. list: what it has written into its file,
- * and when. */
+/* Returns true if libvirt-guests was shutting this VM down when it stopped. `list` is the contents of that
+ * service's list file, and `listed` is the file's modification time. */
 bool cause_is_guests(const char *list, time_t listed, const char *uuid, time_t began, time_t ended);
 /*
- * Why the VM's last life on this host has ended. False when there was none, or an agent of ours has ended,
- * saved or moved it (its lock in lock_dir tells): that is no end without the cluster's order.
+ * Finds out why the VM last stopped on this host. Returns false if the guest never ran, or if the VM's
+ * lock file in lock_dir shows that one of our agents stopped, saved or migrated it.
  */
 bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct cause *c);
 
-/* ---- what the kernel's log says of a QEMU that has died: killed for want of memory, or a fault ---- */
+/* ---- the kernel log's explanation of a QEMU crash: out of memory, or a fault ---- */
 
 enum kernlog_said {
     KERNLOG_NOTHING,
-    KERNLOG_MEMORY, /* its host had no memory left, and the kernel chose it */
-    KERNLOG_LIMIT,  /* its control group may not have more */
-    KERNLOG_FAULT   /* a fault in it, such as a segfault: `line` is the kernel's own */
+    KERNLOG_MEMORY, /* killed because the host ran out of memory */
+    KERNLOG_LIMIT,  /* killed because its cgroup exceeded its memory limit */
+    KERNLOG_FAULT   /* a fault such as a segfault; `line` has the message */
 };
 
 /*
- * records: those of /dev/kmsg, a line each ("PRIORITY,NUMBER,MICROSECONDS,FLAGS;TEXT"). name: the domain's.
- * The last one counts that is about it and no more than slack_us away from at_us, the kernel's clock when it
- * ended. libvirt puts each QEMU into a control group that bears the domain's name; where it has none, a QEMU
- * that was killed at that time is taken for this one. A fault names the program alone.
+ * Searches kernel log records for the end of the domain `name`. records has one /dev/kmsg record per line
+ * ("PRIORITY,NUMBER,MICROSECONDS,FLAGS;TEXT"). Uses the last match within slack_us of at_us, the exit time
+ * on the kernel's clock.
+ *
+ * An OOM kill is matched by the cgroup, which libvirt names after the domain. Without such a cgroup, any
+ * QEMU killed at that time matches. So does any QEMU fault, because a fault message names only the
+ * program.
  */
 enum kernlog_said kernlog_find(const char *records, const char *name, long long at_us, long long slack_us,
                                char *line, size_t size);
-/* The same by this host's log, of a domain that ended then. Nothing where that cannot be read. */
+/* Runs kernlog_find() on this host's kernel log, for a domain that stopped at `ended`. Returns
+ * KERNLOG_NOTHING if the log cannot be read. */
 enum kernlog_said kernlog_of(const char *name, time_t ended, char *line, size_t size);
 
 #endif

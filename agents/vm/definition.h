@@ -1,6 +1,4 @@
-/*
- * definition.h - tells the cluster how the definition of a VM has to change.
- */
+/* definition.h - reports to the cluster how a VM's definition must be updated. */
 #ifndef CLUSTERD_AGENTS_DEFINITION_H
 #define CLUSTERD_AGENTS_DEFINITION_H
 
@@ -14,43 +12,48 @@
 
 /* ---- definition_compare.c ---- */
 
-/* Ends the name of the empty overlay that a paused VM has while it switches to a copy (move/mirror_exact.c).
- */
+/* The file name suffix of the empty overlay that a paused VM has while it switches to a copy
+ * (move/mirror_exact.c). */
 #define SWITCH_SUFFIX ".clusterd-switch"
 
 /*
- * A running VM may have been changed (a snapshot, an attached device): says "disks: as defined", or the
- * definition as it has to be from now on. RC_OK, or e says why it is not known.
+ * Compares a running VM with its definition, to detect changes such as a snapshot or an attached device.
+ * Prints "disks: as defined", or the updated definition. Returns RC_OK, or sets e.
  */
 int vm_tell_changes(virDomainPtr dom, struct err *e);
-/* The same after its end, from the XML that it had, with what has moved since. */
+/* Like vm_tell_changes(), but uses only the given live XML, so the VM may have stopped or be paused. */
 int vm_tell_moved(const char *live, struct err *e);
-/* The same before the VM ends, when nobody can ask any more; a failure holds up nothing. */
+/* Calls vm_tell_changes() once, just before the VM stops and can no longer be queried. A failure only
+ * prints a note. */
 void vm_tell_last_changes(virDomainPtr dom);
 
 /* ---- definition_rename.c ---- */
 
 /*
- * The same of a VM that is off, whose files are copied: names has FROM and TO in turns, n in all. Its
- * snapshots name the copies, too, once it has that definition. described: as for rename_disks().
+ * Prints the updated definition of a stopped VM whose files were copied. names holds n paths in FROM, TO
+ * pairs. The snapshot metadata switches to the copies once the VM has that definition. For `described`,
+ * see rename_disks().
  */
 int vm_tell_renamed(const char *const *names, size_t n, struct _xmlNode *const *described, struct err *e);
-/* Only the snapshots, for a running VM that is about to switch to the copies. */
+/* Prepares only the snapshot metadata, for a running VM that is about to switch to the copies. */
 int snapshots_rename(const char *const *names, size_t n, struct err *e);
-/* Whether d is such a definition, and the file of its snapshots at path does not name the copies yet. */
+/* Returns true if definition d names the copies, but the snapshot metadata file at path has not been
+ * updated yet. */
 bool snapshots_have_moved(const char *path, const struct domain *d);
-/* The descriptions that count for d. kept_fini() in any case. */
+/* snapshots_read() reads the snapshot metadata that is valid for definition d. Call kept_fini() even after
+ * a failure. */
 struct kept;
 int snapshots_read(const char *path, const struct domain *d, struct kept *k, struct err *e);
-/* Then the file becomes as it is to be. */
+/* If snapshots_have_moved() is true, replaces the metadata file with the version that names the copies. */
 int snapshots_take_moved(const char *path, const struct domain *d, struct err *e);
 
 /* ---- definition_report.c ---- */
 
-/* Reads `config` into d and, with `whole`, any `next` into next. Both must be zeroed; domain_fini() in any
- * case. */
+/* Loads the parameter `config` into d and, if `whole` is set, any pending definition (`next`) into next.
+ * Both must be zeroed. Call domain_fini() on both even after a failure. */
 int definition_load(struct domain *d, struct domain *next, struct err *e);
-/* Prints both with the images that f lists. An empty next means that no edit is pending. */
+/* Prints the current and pending definitions, with the images that f lists. An empty `next` means that no
+ * edit is pending. */
 void definition_report(const struct domain *d, const struct domain *next, const struct follow *f);
 
 #endif

@@ -1,4 +1,7 @@
-/* disks: whether a running VM is as its definition says; if not, the definition that it is. */
+/*
+ * definition_compare.c - the action `disks`: compares a running VM with its definition, and prints an
+ * updated definition if they differ.
+ */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,12 +16,12 @@
 #include "vm/firmware.h"
 #include "vm/snapshots.h"
 
-/* ---- the guest's balloon ---- */
+/* ---- the memory balloon ---- */
 
-/* The domain that is compared. */
+/* The domain being compared, or NULL if only its XML is available. */
 static virDomainPtr compared;
 
-#define FULL_S   300 /* so long after QEMU's start a guest may still have to load its balloon's driver */
+#define FULL_S   300 /* time for a new guest to load its balloon driver */
 #define PAUSE_MS 150
 
 static uint64_t balloon_now(void)
@@ -26,7 +29,8 @@ static uint64_t balloon_now(void)
     return virt_memory_stat(compared, VIR_DOMAIN_MEMORY_STAT_ACTUAL_BALLOON);
 }
 
-/* With all its memory, a guest that has just been started may have to load the balloon's driver first. */
+/* Returns true if a recently started guest has all its memory, because its balloon driver may not be
+ * loaded yet. */
 static bool is_too_early(uint64_t kib)
 {
     char path[PATH_MAX];
@@ -37,10 +41,11 @@ static bool is_too_early(uint64_t kib)
            stat(path, &st) == 0 && time(NULL) < st.st_mtime + FULL_S;
 }
 
-/* A balloon that is on its way says nothing yet: libvirt writes the VM's file again when it has arrived. */
+/* Returns the balloon's size, or 0 if it is unknown or still changing. libvirt rewrites the VM's status
+ * file when the balloon settles, which triggers another comparison. */
 static uint64_t balloon_kib(void)
 {
-    uint64_t now = compared != NULL ? balloon_now() : 0; /* it may have ended */
+    uint64_t now = compared != NULL ? balloon_now() : 0; /* the VM may have stopped */
 
     if (now == 0 || is_too_early(now)) {
         return 0;
@@ -51,7 +56,8 @@ static uint64_t balloon_kib(void)
 
 /* ---- the comparison ---- */
 
-/* Why it needs a restart before it is as its definition d says, and whether it must not move live before. */
+/* Prints why the VM needs a restart to match definition d, and whether live migration is blocked until
+ * then. */
 static int say_restart(const struct domain *d, const char *live, const struct buf *apart, struct err *e)
 {
     static const char given[] = "the running VM uses host-local resources that are not in its definition: ";
@@ -82,7 +88,8 @@ static int say_restart(const struct domain *d, const char *live, const struct bu
     return rc;
 }
 
-/* live: its XML; NULL if libvirt has failed to return it. runs: the guest may write to a switch's overlay. */
+/* Compares the live XML with the definition, and prints the result. live is NULL if libvirt failed to
+ * return it. runs is true if the guest may be writing to a switch overlay. */
 static int tell(const char *live, bool runs, struct err *e)
 {
     CLEANUP(follow_fini)
@@ -96,7 +103,7 @@ static int tell(const char *live, bool runs, struct err *e)
     }
     rc = definition_load(&d, &next, e);
     if (rc == RC_OK && !runs && strstr(live, SWITCH_SUFFIX) != NULL && strstr(d.xml, SWITCH_SUFFIX) == NULL) {
-        ocf_say("again: the VM is switching to new disk files"); /* D2: the old files have every write */
+        ocf_say("again: the VM is switching to new disk files"); /* the old files have every write (D2) */
         return RC_OK;
     }
     d.host_cache = ocf_bool("host_cache");
@@ -120,7 +127,7 @@ int vm_tell_changes(virDomainPtr dom, struct err *e)
     AUTO_FREE char *live = virDomainGetXMLDesc(dom, 0);
     bool runs = live != NULL && strstr(live, SWITCH_SUFFIX) != NULL && virt_state(dom) == VIRT_RUNNING;
 
-    if (runs) { /* it was resumed by hand, or the switch has just finished */
+    if (runs) { /* resumed by an operator, or the switch just finished */
         free(live);
         live = virDomainGetXMLDesc(dom, 0);
     }

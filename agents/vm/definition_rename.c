@@ -1,7 +1,8 @@
 /*
- * After the files of a stopped VM are copied, its definition and libvirt's descriptions of its snapshots must
- * name the copies. The new descriptions have a file of their own, which counts once the VM's definition names
- * a copy.
+ * definition_rename.c - updates a VM's definition and snapshot metadata to name the copies of its files.
+ *
+ * The new snapshot metadata goes to a separate ".moved" file, which becomes valid once the VM's definition
+ * names a copy.
  */
 #include <errno.h>
 #include <limits.h>
@@ -23,7 +24,7 @@
 
 /* ---- the snapshots ---- */
 
-/* Whether the definition names a disk's image. */
+/* Returns true if one of the definition's disks has this path, which is len bytes long. */
 static bool names(const struct domain *d, const char *path, size_t len)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
@@ -39,8 +40,8 @@ static void moved_path(const char *path, char out[PATH_MAX])
     (void)snprintf(out, PATH_MAX, "%.4000s.moved", path);
 }
 
-/* Its first line is the copy; the rest is as in kept.h. *rest: where that begins; NULL: there is no such
- * file, or it does not count. */
+/* Reads the ".moved" file into b. Its first line is the path of a copy, and the rest is in the format of
+ * kept.h. *rest points to that rest, or is NULL if the file is missing or d does not name the copy. */
 static int read_moved(const char *path, const struct domain *d, struct buf *b, const char **rest,
                       struct err *e)
 {
@@ -113,7 +114,7 @@ static int rename_items(struct kept *k, const char *const *pairs, size_t n, stru
     return RC_OK;
 }
 
-/* `copy`: a copied image that only the new definition names. */
+/* Writes the ".moved" file. `copy` is a copied image that only the new definition names. */
 static int write_moved(const char *path, const char *copy, const struct kept *k, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -142,7 +143,7 @@ static bool place(const struct domain *d, char out[PATH_MAX])
     return has;
 }
 
-/* The copy of a disk's own image, or NULL: none has moved. */
+/* Returns the path of a copy that `next` names as a disk, or NULL if there is none. */
 static const char *copied_disk(const struct domain *next, const char *const *pairs, size_t n)
 {
     for (size_t i = 1; i < n; i += 2) {
@@ -154,9 +155,8 @@ static const char *copied_disk(const struct domain *next, const char *const *pai
 }
 
 /*
- * The VM is off, its files have been copied, and it is to have the definition `next`, which names the copies.
- * So do its snapshots from then on: not before a definition names them. pairs: FROM and TO in turns, n in
- * all.
+ * Writes snapshot metadata that names the copies. It becomes valid when the VM gets the definition `next`.
+ * pairs holds n paths in FROM, TO pairs.
  */
 static int snapshots_copy(const struct domain *next, const char *const *pairs, size_t n, struct err *e)
 {
@@ -170,7 +170,7 @@ static int snapshots_copy(const struct domain *next, const char *const *pairs, s
     }
     rc = place(&vm.domain, from) ? snapshots_read(from, &vm.domain, &k, e) : RC_OK;
     rc = rc == RC_OK ? rename_items(&k, pairs, n, e) : rc;
-    if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* what is there may be from an earlier stay */
+    if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* an existing file may be outdated */
         rc = write_moved(to, copy, &k, e);
     }
     return rc;
@@ -187,7 +187,7 @@ int snapshots_rename(const char *const *names, size_t n, struct err *e)
 
 /* ---- the definition ---- */
 
-/* What lies below a disk's own image stands in its header, unless the definition says it. */
+/* Appends a "below:" line for each backing file that only the image headers name, not the definition. */
 static int add_below(const struct domain *d, struct buf *images)
 {
     char path[PATH_MAX], format[32], line[PATH_MAX + 16];
@@ -211,7 +211,7 @@ static int add_below(const struct domain *d, struct buf *images)
     return rc;
 }
 
-/* d becomes what it is with the new names. */
+/* Replaces d with a definition that has the new paths, and lists its images. */
 static int rename_files(struct domain *d, const char *const *names, size_t n,
                         struct _xmlNode *const *described, struct buf *images, struct err *e)
 {

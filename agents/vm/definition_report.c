@@ -1,4 +1,6 @@
-/* Reads a VM's current and next definitions, and prints their new versions in the form that clusterd parses.
+/*
+ * definition_report.c - loads a VM's current and pending definitions, and prints their new versions in the
+ * format that clusterd parses.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,7 +14,7 @@
 #include "vm/definition.h"
 #include "vm/vm.h"
 
-#define LEFT_SIZE 380 /* of what the cluster keeps of it */
+#define LEFT_SIZE 380 /* the cluster stores this much of the "left:" text */
 #define CHUNK     900 /* clusterd cuts lines at 1 KiB */
 
 static void say_lines(const struct buf *b)
@@ -28,7 +30,8 @@ static void say_lines(const struct buf *b)
     }
 }
 
-/* Bytes outside of printable ASCII, and '%', stand as %XX: clusterd passes on no others. */
+/* Prints the XML in "xml:" lines. Encodes '%' and all bytes outside printable ASCII as %XX, because
+ * clusterd passes on only printable ASCII. */
 static void say_xml(const char *xml)
 {
     char line[CHUNK + 4];
@@ -46,7 +49,7 @@ static void say_xml(const char *xml)
     }
 }
 
-/* What a place for the VM has to have. */
+/* Prints the memory, vCPUs and networks that a host must provide for the VM. */
 static void say_needs(const struct domain *d)
 {
     struct domain_size size = domain_size(d);
@@ -63,7 +66,7 @@ static void say_needs(const struct domain *d)
     }
 }
 
-/* What is different in the next definition, for people. */
+/* Prints a summary of the changes that are still pending, for the operator. */
 static void say_left(const struct domain_changes *changes)
 {
     char text[LEFT_SIZE];
@@ -82,11 +85,11 @@ static void say_definition(const struct domain *d, const struct buf *images, con
         say_needs(d);
     }
     say_xml(d->xml);
-    ocf_say("%s: %zu bytes", end, strlen(d->xml)); /* that is all: who reads this has the whole */
+    ocf_say("%s: %zu bytes", end, strlen(d->xml)); /* end marker: the output is complete */
 }
 
-/* An edit waits for the next start, and has followed as well. Where the running VM has all of it, there is
- * nothing to wait for, and the definition becomes as its owner wrote it. */
+/* A pending edit has received the same updates as the definition. If the running VM already matches the
+ * edit, nothing is pending any more, and the edit becomes the definition. */
 void definition_report(const struct domain *d, const struct domain *next, const struct follow *f)
 {
     static struct domain_changes changes;

@@ -23,7 +23,7 @@
 #include "volume/volume.h"
 #include "volume/volume_id.h"
 
-#define FILE_MAX  (64u << 20) /* variables have half a MiB, a TPM some KiB */
+#define FILE_MAX  (64u << 20) /* UEFI variables take 512 KiB, a TPM a few KiB */
 #define SWTPM_DIR "/var/lib/libvirt/swtpm"
 #define LOCK_MS   5000
 #define LOCK_POLL 20
@@ -38,7 +38,7 @@ static int fail(const struct err *e)
 
 /* ---- copying ---- */
 
-/* The file that has the state of a TPM in that folder; false: it has none. */
+/* Finds the TPM state file in dir. Returns false if there is none, or it is empty. */
 static bool find_state(const char *dir, char out[PATH_MAX])
 {
     static const char *const names[] = {"tpm2-00.permall", "tpm-00.permall"};
@@ -53,7 +53,7 @@ static bool find_state(const char *dir, char out[PATH_MAX])
     return false;
 }
 
-/* Where libvirt has that VM's. */
+/* Finds the VM's TPM state in libvirt's own directory on this host. */
 static bool find_host_state(const struct domain *d, char dir[PATH_MAX], char out[PATH_MAX])
 {
     static const char *const versions[] = {"tpm2", "tpm1.2"};
@@ -72,7 +72,7 @@ static bool is_newer(const char *a, const char *b)
     struct stat x, y;
 
     if (stat(a, &x) < 0 || stat(b, &y) < 0) {
-        return true; /* b is not there */
+        return true; /* b does not exist */
     }
     return x.st_mtim.tv_sec != y.st_mtim.tv_sec ? x.st_mtim.tv_sec > y.st_mtim.tv_sec
                                                 : x.st_mtim.tv_nsec > y.st_mtim.tv_nsec;
@@ -88,7 +88,8 @@ static int copy_variables(const char *from, const char *to, struct err *e)
     return rc;
 }
 
-/* state: its file in the folder `from`. What is volatile there is of no use to another life of the VM. */
+/* Copies `state`, the permanent TPM state file in directory `from`. Volatile state is skipped, because it
+ * is useless after a restart. */
 static int copy_tpm(const char *from, const char *state, const char *to, struct err *e)
 {
     char path[PATH_MAX];
@@ -104,9 +105,9 @@ static int copy_tpm(const char *from, const char *state, const char *to, struct 
     return rc;
 }
 
-/* ---- for a VM that is new in the cluster ---- */
+/* ---- collecting the files of a newly added VM ---- */
 
-/* The VM's folder, if it has one. */
+/* Gets the VM's firmware directory. Returns false if it has none. */
 static bool folder_of(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
 {
     const struct domain_device *tpm = firmware_tpm(d);
@@ -132,7 +133,8 @@ void firmware_repair_modes(const char *folder)
     allow_search(folder);
 }
 
-/* It comes with its word in it, or two hosts would take each other's for one that is in use. */
+/* Creates the directory together with its `new` marker, by renaming a temporary directory. Otherwise
+ * another host could see it without the marker and treat it as in use. */
 static int make_folder(const char *folder, struct err *e)
 {
     char own[PATH_MAX], word[PATH_MAX], host[65] = "";
@@ -149,12 +151,13 @@ static int make_folder(const char *folder, struct err *e)
     if (rc == RC_OK && rename(own, folder) < 0 && errno != EEXIST && errno != ENOTEMPTY) {
         rc = err_set(e, RC_IO, "cannot create directory '%s': %s", folder, strerror(errno));
     }
-    (void)unlink(word); /* where another host was first */
+    (void)unlink(word); /* remains if another host won the race */
     (void)rmdir(own);
     return rc == RC_OK ? files_sync_folder(folder, e) : rc;
 }
 
-/* *fd holds the lock; -1: the folder is in use. */
+/* Locks the directory's `new` marker, and sets *fd to hold the lock. *fd is -1 if there is no marker, so
+ * the directory is already in use. */
 static int lock_new(const char *folder, int *fd, struct err *e)
 {
     long until = ocf_now_ms() + LOCK_MS;
@@ -192,7 +195,8 @@ static int gather(const struct domain *d, const char *variables, const char *tpm
     return rc;
 }
 
-/* The folder's volume is mounted here; else what is below its path would be the host's own. */
+/* Returns true if the directory's volume is mounted here. Otherwise the path would lead to the host's own
+ * disk. */
 static bool is_mounted(const char *folder)
 {
     char volume[FIRMWARE_PATH_SIZE];
@@ -201,9 +205,9 @@ static bool is_mounted(const char *folder)
     return mounts_at(volume) == 1;
 }
 
-/* What this host has of the VM. */
+/* The VM's process and firmware files on this host. */
 struct found {
-    int pid; /* of its QEMU; 0: none, negative: not known */
+    int pid; /* QEMU's process ID; 0: none; negative: unknown */
     bool variables, tpm;
     char from[FIRMWARE_PATH_SIZE], dir[PATH_MAX], state[PATH_MAX];
 };
@@ -216,7 +220,7 @@ static void look(const struct domain *d, struct found *f)
     f->tpm = firmware_tpm(d) != NULL && find_host_state(d, f->dir, f->state);
 }
 
-/* With the folder's word under a lock. */
+/* Copies this host's files into the directory. The caller holds the lock on the `new` marker. */
 static int gather_into(const char *folder, const struct found *f, struct err *e)
 {
     char word[PATH_MAX];
@@ -224,7 +228,8 @@ static int gather_into(const char *folder, const struct found *f, struct err *e)
     if (f->pid == 0) {
         return gather(&vm.domain, f->variables ? f->from : NULL, f->tpm ? f->dir : NULL, f->state, e);
     }
-    /* D4: of one that runs, after its end; and no other host makes a new TPM for it meanwhile. */
+    /* A running VM's files are copied after it stops. Remove the marker, so that no other host creates a
+     * new TPM meanwhile (D4). */
     (void)snprintf(word, sizeof word, "%s/new", folder);
     return unlink(word) == 0 ? RC_OK : err_set(e, RC_IO, "cannot remove '%s': %s", word, strerror(errno));
 }
@@ -255,8 +260,8 @@ static int gather_firmware(struct action *a)
     return rc == RC_OK ? OCF_SUCCESS : fail(&a->error);
 }
 
-/* The VM has never been started by the cluster. If this host has variables or a TPM of it, they
- * come to the volume; of several hosts' the newest count. */
+/* This action is for a VM that the cluster has never started. If several hosts have its UEFI variables or
+ * TPM state, the newest files win. */
 const struct action_row action_firmware = {
     .name = "firmware",
     .timeout_s = 60,
@@ -285,7 +290,8 @@ static int say_gone(const char *what, const char *path, const char *folder, stru
     return RC_REFUSED;
 }
 
-/* libvirt makes new variables where there are none. */
+/* Refuses a start if the UEFI variables are missing unexpectedly, because libvirt would silently create
+ * new ones. */
 static int check_variables(const struct domain *d, struct err *e)
 {
     const char *path = firmware_variables(d);
@@ -313,8 +319,9 @@ static int check_tpm(const struct domain *d, const char *dir, struct err *e)
 }
 
 /*
- * A TPM that libvirt keeps itself, of a VM that was added before the cluster could: in a folder that may be
- * the host's own. Another host's libvirt would make a new one, without a word.
+ * Checks that this host has the state of a TPM that libvirt manages, for a VM added before the cluster
+ * supported TPMs. libvirt's directory may be host-local, and on another host libvirt would silently create
+ * a new TPM.
  */
 static int check_libvirts(const struct domain *d, struct err *e)
 {
@@ -330,9 +337,9 @@ static int check_libvirts(const struct domain *d, struct err *e)
     return RC_REFUSED;
 }
 
-static char started_from[FIRMWARE_PATH_SIZE]; /* the folder, "": none */
+static char started_from[FIRMWARE_PATH_SIZE]; /* the firmware directory; "" if none */
 
-/* What the place has is from before the VM ran elsewhere. */
+/* Renames an outdated file or directory to NAME.old. It dates from before the VM ran elsewhere. */
 static void set_aside(const char *path)
 {
     char old[PATH_MAX];
@@ -341,7 +348,8 @@ static void set_aside(const char *path)
     (void)rename(path, old);
 }
 
-/* D4: the VM ran here from outside of the cluster, with what its firmware keeps in folders of this host. */
+/* Copies host-local firmware files to the VM's volume, and updates d to name the copies (D4). Such files
+ * remain if the VM ran here outside the cluster. */
 static int bring(struct domain *d, struct err *e)
 {
     char variables[FIRMWARE_PATH_SIZE], tpm[FIRMWARE_PATH_SIZE], state[PATH_MAX], folder[FIRMWARE_PATH_SIZE];
@@ -370,7 +378,7 @@ static int bring(struct domain *d, struct err *e)
     return rc;
 }
 
-/* Checks that all is there, and starts the TPM's emulator unless libvirt does. */
+/* Checks that the TPM state exists, and starts swtpm unless libvirt does that. */
 static int begin_tpm(const struct domain *d, const struct domain_device *tpm, struct err *e)
 {
     int rc;
@@ -413,12 +421,12 @@ int firmware_restore(const struct domain *d)
         firmware_repair_modes(folder);
     }
     if (tpm == NULL || strncmp(tpm->source, volumes, strlen(volumes)) != 0) {
-        return OCF_SUCCESS; /* libvirt runs its emulator */
+        return OCF_SUCCESS; /* libvirt runs swtpm itself */
     }
     return begin_tpm(d, tpm, &e) == RC_OK ? OCF_SUCCESS : fail(&e);
 }
 
-/* The directory that a running domain's XML names. */
+/* Gets the firmware directory that a running domain's XML names. */
 static bool folder_of_running(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
 {
     char state[FIRMWARE_PATH_SIZE];
@@ -471,7 +479,8 @@ bool firmware_is_here(const struct domain *d)
     return is_of_host(firmware_variables(d)) || (tpm != NULL && is_of_host(tpm->source));
 }
 
-/* Brings it, and puts the new places into the XML of the life that is over. */
+/* Copies the host-local firmware files, puts their new paths into the VM's last live XML, and reports the
+ * updated definition. */
 static int bring_after_end(struct domain *d, struct domain *live, struct err *e)
 {
     struct buf said = BUF_INIT;
@@ -519,7 +528,7 @@ static int expect(struct action *a)
     return rc == RC_OK ? OCF_SUCCESS : fail(&a->error);
 }
 
-/* The VM is about to arrive by live migration, and config is its XML at its source. */
+/* For this action, the parameter `config` is the VM's XML from the migration's source. */
 const struct action_row action_expect = {
     .name = "expect",
     .timeout_s = 20,
@@ -529,7 +538,7 @@ const struct action_row action_expect = {
     .run = expect,
 };
 
-/* QEMU writes them through the page cache, and libvirt has no setting for that. */
+/* QEMU writes the UEFI variables through the page cache, and libvirt has no setting to change that. */
 void firmware_write_at_once(const char *path)
 {
     AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -552,11 +561,11 @@ void firmware_began(void)
     }
 }
 
-/* ---- the folder as a whole ---- */
+/* ---- copying and deleting the firmware directory ---- */
 
 #define FDS 8
 
-/* What is in the folder that QEMU and the TPM's emulator find there. */
+/* The files in the directory that QEMU and swtpm use. */
 static const char *const state_files[] = {"variables.fd", "tpm/tpm2-00.permall", "tpm/tpm-00.permall"};
 
 bool firmware_folder_is(const char *path)
@@ -585,7 +594,7 @@ static int copy_one(const char *from, const char *to, const char *name, struct e
                : err_set(e, RC_IO, "cannot access '%s': %s", source, strerror(errno));
 }
 
-/* What is volatile in a TPM is of no use to another life of the VM. */
+/* Volatile TPM state is not copied, because it is useless after a restart. */
 int firmware_folder_copy(const char *from, const char *to, struct err *e)
 {
     int rc = copy_one(from, to, "new", e);
@@ -596,12 +605,13 @@ int firmware_folder_copy(const char *from, const char *to, struct err *e)
     return rc;
 }
 
-/* nftw() has no argument for its function. */
+/* Global state for the nftw() callbacks, which take no context argument. */
 static char in_the_way[PATH_MAX];
 static int why_not_known;
-static bool in_part; /* its snapshots stay */
+static bool in_part; /* keep the snapshot metadata */
 
-/* 0: not in use; 1: in use; 2: not known, and why_not_known is the errno. */
+/* nftw() callback. Returns 0 if the file is unused, 1 if it is in use, or 2 on error, with errno in
+ * why_not_known. */
 static int find_used(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
     int used = kind == FTW_F && S_ISREG(st->st_mode) ? imagelock_is_used(path) : 0;
@@ -668,7 +678,7 @@ static int copy_for_target(const char *from, const char *to, const char *name, s
     rc = files_mkdirs(folder, 0700, e);
     rc = rc == RC_OK ? files_copy(source, target, FILE_MAX, e) : rc;
     firmware_write_at_once(target);
-    /* The user of the emulator, and of QEMU, may have another number on each host. */
+    /* Copy the owner too. The user IDs of swtpm and QEMU may differ between hosts. */
     if (rc == RC_OK && strcmp(folder, to) != 0 &&
         (chown(folder, st.st_uid, st.st_gid) < 0 || chown(target, st.st_uid, st.st_gid) < 0)) {
         rc = err_set(e, RC_IO, "'%s': %s", target, strerror(errno));
@@ -691,7 +701,7 @@ static int move_xml(virDomainPtr dom, const char *from, const char *to, char **x
     return rc;
 }
 
-/* The pair of `paths` that is the VM's folder. */
+/* Finds the FROM, TO pair in `paths` that is the VM's firmware directory. */
 static bool find_folder_pair(const struct paths *p, const char **from, const char **to)
 {
     for (size_t i = 0; i + 1 < p->n; i += 2) {
@@ -732,7 +742,8 @@ int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
     return rc;
 }
 
-/* In place, because the target's QEMU has the file open. The target's swtpm has written the TPM state. */
+/* The file is overwritten in place, because the target's QEMU has it open. The target's swtpm has already
+ * written the TPM state. */
 int firmware_move_finish(struct err *e)
 {
     CLEANUP(buf_fini) struct buf data = BUF_INIT;

@@ -1,9 +1,10 @@
 /*
- * firmware.h - what a VM's firmware keeps (domain/firmware.h), as this host deals with it.
+ * firmware.h - manages a VM's UEFI variables and TPM state (domain/firmware.h) on this host.
  *
- * A file FOLDER/new says that the VM has not started from its folder yet: what is missing there may be made
- * anew, and what a host has from before is copied there. Without it nothing is made: a TPM that was there and
- * is gone had the keys to the guest's disks, and a VM with an empty one would be another VM.
+ * The marker file `new` in the VM's firmware directory means that the VM has not started from that
+ * directory yet. Missing files may then be created, or copied from a host. Without the marker nothing is
+ * created, because a lost TPM may have held the keys to the guest's disks, and an empty TPM cannot replace
+ * it.
  */
 #ifndef CLUSTERD_AGENTS_FIRMWARE_H
 #define CLUSTERD_AGENTS_FIRMWARE_H
@@ -15,19 +16,21 @@
 #include "domain/domain.h"
 
 /*
- * Under the VM's lock, before it is started: all that its firmware keeps is there, the TPM's emulator runs,
- * and d becomes what libvirt gets. What the VM had on this host while it ran here from outside of the cluster
- * comes to the volume first (D4). OCF_SUCCESS, or the reason why not.
+ * Prepares a start, under the VM's lock: checks that the firmware files exist, starts swtpm, and adapts d
+ * for libvirt. Host-local files from before the VM joined the cluster are first copied to the volume (D4).
+ * Returns an OCF code.
  */
 int firmware_begin(struct domain *d);
 /*
- * The same before it is restored; libvirt has the domain in its saved state. UEFI's variables and the TPM's
- * state are in the memory as well, and QEMU writes both back, so neither needs a fingerprint.
+ * Like firmware_begin(), but before a restore, which takes the domain XML from the saved state. The saved
+ * memory includes the UEFI variables and TPM state, and QEMU writes both back, so neither needs a
+ * fingerprint.
  */
 int firmware_restore(const struct domain *d);
 /*
- * D4: a VM is restored with the directory that its definition names, which may have moved since the save.
- * *xml (owned by the caller) replaces the XML in the saved state `file`; NULL: nothing does. An OCF code.
+ * Adapts the XML for a restore to the firmware directory in the VM's definition, which may have moved
+ * since the save (D4). *xml, which the caller owns, replaces the XML in the saved state `file`; NULL means
+ * no replacement. Returns an OCF code.
  */
 int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml);
 /*
@@ -35,30 +38,30 @@ int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml);
  * releases created both with mode 0700 when they stored a snapshot list.
  */
 void firmware_repair_modes(const char *folder);
-/* Whether a definition names folders of a host for it. */
+/* Returns true if the definition has UEFI variables or TPM state in a host-local directory. */
 bool firmware_is_here(const struct domain *d);
-/* D4: the VM has ended here, and `live` was its XML: what its firmware has kept in folders of this host comes
- * to its volume now, and its definition is told. A failure holds up nothing: its next start here tries again.
- */
+/* After the VM has stopped here, copies its host-local firmware files to its volume and reports the
+ * updated definition (D4). `live` is the VM's last XML. A failure only prints a note; the next start on
+ * this host retries. */
 void firmware_ended(const char *live);
-/* A crash of the host would take the variables of its last half minute along: the file system is told to
- * write them at once, if it can. */
+/* Marks the UEFI variables file for synchronous writes, if the file system supports that. Otherwise a host
+ * crash would lose the last half minute of changes. */
 void firmware_write_at_once(const char *path);
-/* It runs: from now on nothing is made anew. (If it does not: tpm_end().) */
+/* Removes the `new` marker after a successful start. After a failed start, call tpm_end() instead. */
 void firmware_began(void);
 
-/* ---- the folder of all that belongs to a VM beside its disks: it moves with the VM's first disk ---- */
+/* ---- the VM's firmware directory, which moves with the VM's first disk ---- */
 
-/* Whether path is that folder of our VM, on whatever volume. */
+/* Returns true if path is this VM's firmware directory on any volume. */
 bool firmware_folder_is(const char *path);
 /*
- * Copies what the VM's next start needs of it, in the place of what `to` may have from an earlier stay.
- * libvirt's descriptions of its snapshots are none of that: snapshots.h copies them.
+ * Copies the files that the VM's next start needs, replacing any old ones in `to`. Snapshot metadata is
+ * not included; snapshots.h copies it.
  */
 int firmware_folder_copy(const char *from, const char *to, struct err *e);
 /*
- * Deletes it with all that is in it; nothing where somebody has a file of it open. What belongs to the VM's
- * snapshots stays in the folder on the volume of its first disk. RC_OK also when it is not there, or RC_BUSY,
+ * Deletes the directory and its contents, unless one of its files is in use. On the volume of the VM's
+ * first disk, the snapshot metadata is kept. Returns RC_OK (also if the directory is missing), RC_BUSY or
  * RC_IO.
  */
 int firmware_folder_delete(const char *path, struct err *e);
@@ -66,22 +69,23 @@ int firmware_folder_delete(const char *path, struct err *e);
 /*
  * ---- live migration to another volume (D4) ----
  *
- * What a running VM's firmware keeps follows its disks: QEMU has it open, and writes the whole of it anew
- * where the VM arrives.
+ * A running VM's firmware files can follow its disks only in a live migration. QEMU has them open, and
+ * rewrites them completely on the target.
  */
 
 /*
- * `paths` may name the VM's folder and the one that it gets. That one is made ready, and *xml (owned by the
- * caller) is the VM as its target gets it; NULL: nothing follows. RC_OK, or e says why not: nothing is left
- * then.
+ * If the parameter `paths` lists the VM's firmware directory, prepares the new directory and sets *xml,
+ * which the caller frees, to the domain XML for the target. Otherwise *xml is NULL. On failure, sets e and
+ * removes the copies.
  */
 int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e);
 /*
- * The VM is paused on the target. QEMU writes the UEFI variables there only when the VM resumes, so changes
- * made during the migration are copied before the definition names the new file.
+ * Copies the UEFI variables again while the VM is paused on the target, before the definition names the
+ * new file. QEMU writes them there only when the VM resumes, so changes made during the migration would be
+ * missing.
  */
 int firmware_move_finish(struct err *e);
-/* The VM has not moved: what was made is deleted. */
+/* Deletes the copies from firmware_move_begin() after a failed migration. */
 void firmware_move_undo(void);
 
 #endif

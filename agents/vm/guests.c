@@ -1,6 +1,6 @@
 /*
- * guests.c - whether the guest agents of VMs answer; of those that do not, what the guest does besides. A
- * guest that hangs costs five seconds, so several are asked at the same time.
+ * guests.c - pings the guest agents of VMs. If an agent does not respond, also reports the guest's other
+ * activity. A hung guest takes five seconds to time out, so several guests are pinged in parallel.
  */
 #include <inttypes.h>
 #include <libvirt/libvirt-qemu.h>
@@ -17,11 +17,12 @@
 #define SPARE_MS 300
 
 struct asking {
-    const char *at; /* the rest of the list */
+    const char *at; /* the unprocessed part of the UUID list */
     pthread_mutex_t mutex;
 };
 
-/* What it asks of its disks, and the packets that it sends: what comes to it is no work of its own. */
+/* Counts the guest's disk requests and sent packets. Received packets do not count, because they show no
+ * activity of the guest. */
 static void count_work(virDomainPtr dom, uint64_t *disks, uint64_t *sent)
 {
     virDomainPtr doms[] = {dom, NULL};
@@ -53,7 +54,7 @@ static int add_bytes(virStreamPtr stream, const char *data, size_t len, void *ha
     return (int)len;
 }
 
-/* A checksum of what its display shows; 0: it has none. */
+/* Returns a checksum of a screenshot, or 0 if the VM has no display. */
 static uint64_t picture_of(virConnectPtr conn, virDomainPtr dom)
 {
     virStreamPtr stream = virStreamNew(conn, 0);
@@ -70,8 +71,8 @@ static uint64_t picture_of(virConnectPtr conn, virDomainPtr dom)
     return h.lo;
 }
 
-/* "answers"; "silent": somebody has the channel open in the guest, and says nothing; "closed": nobody has.
- * NULL: not known. An agent that refuses the question is there, too. */
+/* Pings the guest agent. Returns "answers" (also for a refusal), "silent" if the guest has the channel
+ * open but does not reply, "closed" if the channel is not open, or NULL if unknown. */
 static const char *ask(virDomainPtr dom)
 {
     /* libvirt's typed calls, such as virDomainGetTime(), wait forever once the agent has answered before. */
@@ -106,12 +107,13 @@ static void look_at(struct asking *a, virConnectPtr conn, const char *uuid)
     if (word != NULL) {
         (void)pthread_mutex_lock(&a->mutex);
         printf("guest %s %s %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", uuid, word, disks, sent, picture);
-        (void)fflush(stdout); /* at the time-out, what is known so far counts */
+        (void)fflush(stdout); /* keeps the results so far after a timeout */
         (void)pthread_mutex_unlock(&a->mutex);
     }
 }
 
-/* Each thread has its own connection: see virt_beside(). False: libvirtd is unreachable. */
+/* Pings guests until the list is empty. Each thread has its own connection: see virt_beside(). Returns
+ * false if libvirtd is unreachable. */
 static bool work(struct asking *a)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
@@ -139,7 +141,8 @@ static void *work_in_thread(void *asking)
     return NULL;
 }
 
-/* In a child: a line "guest UUID answers|silent|closed DISKS SENT PICTURE" for each. */
+/* Runs in a child process, and prints "guest UUID answers|silent|closed DISKS SENT PICTURE" for each
+ * guest. */
 static int ask_all(void)
 {
     struct asking a = {.at = ocf_get("guests"), .mutex = PTHREAD_MUTEX_INITIALIZER};

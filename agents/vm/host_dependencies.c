@@ -30,18 +30,18 @@
 #include "domain/warn.h"
 #include "volume/placeholder_file.h"
 
-#define CHAIN_MAX 64 /* images below one another */
+#define CHAIN_MAX 64 /* maximum length of a backing chain */
 #define SUMS_MAX  (1u << 20)
 
 struct look {
     struct places *out;
     struct shared mounts;
-    struct buf known, used; /* lines "DEV INODE SIZE MTIME CTIME SUM" */
+    struct buf known, used; /* checksum cache: lines "DEV INODE SIZE MTIME CTIME SUM" */
     int running;
     struct err *e;
 };
 
-/* ---- what is missing, and what is this host's own ---- */
+/* ---- recording missing and host-local dependencies ---- */
 
 static void lack(struct look *l, const struct domain_need *need, const char *path, const char *why)
 {
@@ -50,7 +50,7 @@ static void lack(struct look *l, const struct domain_need *need, const char *pat
     }
 }
 
-/* A link may be there that leads to another host's file. */
+/* Records a missing file. The path may be a dangling link to a file that only another host has. */
 static void lack_file(struct look *l, const struct domain_need *need, const char *path)
 {
     char to[PATH_MAX], why[400] = "does not exist";
@@ -74,13 +74,12 @@ static void own(struct look *l, const struct domain_need *need, const char *path
     if (l->out->own[0] == '\0') {
         (void)snprintf(l->out->own, sizeof l->out->own, "%s '%.300s'", need->what, path);
     }
-    l->out->files =
-        hash_bytes(before, &sum, sizeof sum).lo >> 1 | 2; /* the cluster has words for 0, 1 and ~0 */
+    l->out->files = hash_bytes(before, &sum, sizeof sum).lo >> 1 | 2; /* 0, 1 and ~0 are reserved values */
 }
 
 /* ---- checksums ---- */
 
-/* The sum of a file that has not changed since it was read the last time. */
+/* Looks up the cached checksum of a file that has not changed since it was last read. */
 static bool is_known(const struct look *l, const char *key, struct hash *sum)
 {
     const char *line = l->known.len > 0 ? strstr((const char *)l->known.data, key) : NULL;
@@ -88,7 +87,7 @@ static bool is_known(const struct look *l, const char *key, struct hash *sum)
     return line != NULL && sscanf(line + strlen(key), "%16" SCNx64 "%16" SCNx64, &sum->hi, &sum->lo) == 2;
 }
 
-/* What is in the file. */
+/* Gets the checksum of the file's contents, from the cache if possible. */
 static int sum_content(struct look *l, const char *path, const struct stat *st, struct hash *sum)
 {
     char key[160], line[200];
@@ -117,7 +116,8 @@ static struct hash sum_host(void)
     return hash_bytes(zero, host.nodename, strlen(host.nodename));
 }
 
-/* What the guest writes to is this host's alone, whatever another host has under that name. */
+/* Returns a checksum of the host name and inode. A file that the guest writes to never equals another
+ * host's file of the same name. */
 static struct hash sum_place(const struct stat *st)
 {
     uint64_t part[2] = {st->st_dev, st->st_ino};
@@ -127,8 +127,8 @@ static struct hash sum_place(const struct stat *st)
 
 /* ---- block devices ---- */
 
-/* What the disk is, not what it is called: where another host says the same, it is the same one. False: it is
- * not there, or nothing about it is known. */
+/* Records a block device by its identity rather than its name, so that hosts with the same disk get the
+ * same checksum. Returns false if the device is missing or cannot be identified. */
 static bool look_at_device(struct look *l, const struct domain_need *need, const char *path)
 {
     const struct hash zero = {0, 0};
@@ -142,7 +142,7 @@ static bool look_at_device(struct look *l, const struct domain_need *need, const
         return false;
     }
     if (!there || (!drbd_disk(st.st_rdev, id, &rc, &e) && !disk_id("/sys", st.st_rdev, id))) {
-        rc = lvm_disk_id("/sys", path, id, &e); /* which knows its own also where they are not active */
+        rc = lvm_disk_id("/sys", path, id, &e); /* LVM also identifies inactive volumes */
     }
     if (rc == RC_REFUSED) {
         lack(l, need, path, e.msg);
@@ -152,10 +152,10 @@ static bool look_at_device(struct look *l, const struct domain_need *need, const
     return rc == RC_REFUSED || id[0] != '\0';
 }
 
-/* ---- disks at servers ---- */
+/* ---- network disks ---- */
 
-/* The same name at the same server is the same disk. Which Ceph cluster is meant may be this host's to say.
- */
+/* Records a network disk by its server and name. For Ceph without monitors, this host's configuration
+ * selects the cluster. */
 static void look_at_served(struct look *l, const struct domain_need *need)
 {
     bool of_host = need->bare && strncmp(need->name, "rbd:", 4) == 0;
@@ -170,7 +170,7 @@ static void look_at_served(struct look *l, const struct domain_need *need)
     own(l, need, need->name, hash_bytes(zero, id, strlen(id)));
 }
 
-/* ---- images, and what lies below them ---- */
+/* ---- images and their backing files ---- */
 
 static int look_at_file(struct look *l, const struct domain_need *need, const char *path, const char *format,
                         bool writable, unsigned depth);
@@ -196,8 +196,8 @@ static int look_below(struct look *l, const struct domain_need *need, const char
     return rc;
 }
 
-/* It is on a volume that is not mounted here, say since one node alone mounts it (D5): the cluster knows
- * that, and what is on it can only be said where it is. */
+/* Returns true if the path is on a volume that is not mounted here, for example a single-node volume (D5).
+ * The cluster knows that already, and only a node with the mount can check the file. */
 static bool is_on_another_node(const struct look *l, const char *path)
 {
     size_t dir = strlen(l->mounts.volumes);
@@ -210,7 +210,8 @@ static bool is_on_another_node(const struct look *l, const char *path)
     return mounts_at(volume) == 0;
 }
 
-/* Another host may have made it a moment ago. */
+/* Calls realpath(). Retries after refreshing the NFS cache, because another host may have just created the
+ * file. */
 static bool resolve(const char *path, char real[PATH_MAX])
 {
     if (realpath(path, real) != NULL) {
@@ -259,8 +260,8 @@ static int look_at_file(struct look *l, const struct domain_need *need, const ch
 }
 
 /*
- * The VM runs here, and another file has come to the name of its disk, or a mount lies over it: what it has
- * written is in the one that QEMU has open, and nowhere else.
+ * Detects that the path of a running VM's disk now leads to another file, after a replacement or a mount.
+ * The guest's writes then exist only in the file that QEMU has open.
  */
 static void look_at_open(struct look *l, const struct domain_need *need)
 {
@@ -283,7 +284,7 @@ static bool has_address(const char *address)
     bool found = false;
 
     if (getifaddrs(&all) < 0) {
-        return true; /* QEMU tells */
+        return true; /* unknown; QEMU reports it if missing */
     }
     for (const struct ifaddrs *a = all; a != NULL && !found; a = a->ifa_next) {
         int family = a->ifa_addr != NULL ? a->ifa_addr->sa_family : 0;
@@ -302,7 +303,7 @@ static bool has_address(const char *address)
     return found;
 }
 
-/* A file of a device in sysfs begins with these four digits. */
+/* Returns true if a USB device's sysfs attribute starts with these four digits. */
 static bool says(const char *device, const char *file, const char *digits)
 {
     char path[PATH_MAX];
@@ -312,7 +313,7 @@ static bool says(const char *device, const char *file, const char *digits)
     return files_read(path, 4096, &b, NULL) == RC_OK && b.len >= 4 && memcmp(b.data, digits, 4) == 0;
 }
 
-/* id: "1050:0407", vendor and product. */
+/* Returns true if a USB device with this "VENDOR:PRODUCT" ID, such as "1050:0407", is plugged in. */
 static bool has_usb(const char *id)
 {
     AUTO_CLOSEDIR DIR *d = opendir("/sys/bus/usb/devices");
@@ -356,8 +357,8 @@ static bool has_path(const struct domain_need *need)
     return access(path, F_OK) == 0;
 }
 
-/* Why the VM would not have it here, to go on behind its name: "is not there"; NULL: it would. For all kinds
- * but images and files. */
+/* Returns why the dependency is unavailable, as text that follows its name ("does not exist"), or NULL if
+ * it is available. Not for images and files. */
 static const char *device_missing(const struct domain_need *need)
 {
     if (need->kind == NEED_PCI) {
@@ -373,7 +374,7 @@ static const char *device_missing(const struct domain_need *need)
         return if_nametoindex(need->name) != 0 ? NULL : "does not exist";
     }
     if (need->kind == NEED_OTHER || need->kind == NEED_NETWORK || has_path(need)) {
-        return NULL; /* libvirt's networks: preflight.c */
+        return NULL; /* preflight.c checks libvirt's networks */
     }
     if (need->kind == NEED_EMULATOR) {
         return "does not exist; install it, or remove <emulator> from the domain XML to use each host's own "
@@ -382,7 +383,7 @@ static const char *device_missing(const struct domain_need *need)
     return need->kind == NEED_PARENT ? "has no parent directory" : "does not exist";
 }
 
-/* ---- the whole ---- */
+/* ---- checking all dependencies ---- */
 
 static int look_at(struct look *l, const struct domain_need *need)
 {

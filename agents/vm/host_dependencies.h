@@ -1,9 +1,10 @@
 /*
- * host_dependencies.h - what a VM takes from its host, judged by where it leads (D1).
+ * host_dependencies.h - resolves the files and devices that a VM uses on this host (D1).
  *
- * The definition has names only. On each host they may lead elsewhere: a link on a volume to the host's own
- * disk, an image whose header names another one, a kernel in /srv. Two hosts' files of one name are never
- * taken for one: what lies on no volume gets a checksum, and only hosts with the same may run the VM.
+ * A definition has only names, which may lead to different things on each host. Examples are a symbolic
+ * link from a volume to the host's own disk, a backing file named in an image header, or a kernel in /srv.
+ * Equal names on two hosts therefore prove nothing. Everything outside the volumes goes into a checksum,
+ * and only hosts with the same checksum may run the VM.
  */
 #ifndef CLUSTERD_AGENTS_HOST_DEPENDENCIES_H
 #define CLUSTERD_AGENTS_HOST_DEPENDENCIES_H
@@ -11,18 +12,18 @@
 #include "domain/needs.h"
 
 struct places {
-    uint64_t files;    /* checksum of all that it has here and on no volume; 0: nothing */
-    char own[512];     /* the first of that: "its kernel '/srv/vmlinuz'"; "" */
-    char lacks[512];   /* the first that is missing here; "" */
-    bool unnamed;      /* it runs on a file that its name does not lead to any more */
-    const char *fixed; /* why the format of a backing file prevents migration; NULL: none does */
-    size_t looked;     /* at so many things */
+    uint64_t files;    /* checksum of all dependencies outside volumes; 0: none */
+    char own[512];     /* the first of them, such as "its kernel '/srv/vmlinuz'", or "" */
+    char lacks[512];   /* the first missing dependency, or "" */
+    bool unnamed;      /* the VM has a file open that its path no longer leads to */
+    const char *fixed; /* why a backing file's format prevents migration, or NULL */
+    size_t looked;     /* number of dependencies checked */
 };
 
 /*
- * Looks at what the domain needs. sums: a file that keeps the checksums of large files from one look to the
- * next; it need not exist. running: pid of the VM's QEMU here, or 0: of what it has open that counts, not
- * what has the name now. RC_OK, or e says why it cannot be told.
+ * Checks the domain's dependencies on this host. `sums` is a file that caches checksums between calls; it
+ * need not exist. `running` is the PID of the VM's QEMU on this host, or 0; if set, replaced disk files
+ * are detected. Returns RC_OK, or sets e.
  */
 int places_look(const struct domain_needs *needs, const char *volume_dir, const char *sums, int running,
                 struct places *out, struct err *e);

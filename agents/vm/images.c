@@ -15,14 +15,14 @@
 #include "vm/action.h"
 
 #define LIST_MAX    (16u << 20)
-#define SKEW_NS     UINT64_C(5000000000) /* on a cluster file system each host sets times by its own clock */
-#define GUARD_MS    5000                 /* storage that hangs delays a stop by this much */
+#define SKEW_NS     UINT64_C(5000000000) /* on a cluster file system, each host uses its own clock */
+#define GUARD_MS    5000                 /* the longest that hung storage delays a stop */
 #define REASON_SIZE 340
 
-/* The record that the cluster has given, and what is on the volumes now. */
+/* The cluster's record of the images (given), and the files and overlays found on the volumes now. */
 struct check {
     struct image_set given, files, overlays;
-    struct buf record; /* the new one */
+    struct buf record; /* the new record */
     struct err e;
 };
 
@@ -54,7 +54,7 @@ static int find_overlays(struct check *c, bool neighbours)
     return image_set_overlays(&c->files, &c->given, neighbours, &cache, &c->overlays, &c->e);
 }
 
-/* Releases the check. Returns the OCF code for rc. */
+/* Frees the check, and returns the OCF code for rc. */
 static int check_fini(struct check *c, int rc)
 {
     image_set_fini(&c->given);
@@ -74,7 +74,7 @@ static bool is_older(const struct image_entry *now, const struct image_entry *be
     return now->mtime_ns + SKEW_NS < before->mtime_ns;
 }
 
-/* ---- the new record ---- */
+/* ---- building the new record ---- */
 
 static void keep(struct check *c, const struct image_entry *entry, enum image_kind kind)
 {
@@ -114,7 +114,7 @@ static const char *time_text(uint64_t ns, char out[32])
     return out;
 }
 
-/* The end of a long path says more than its beginning. */
+/* Returns the last 100 characters of a path for a message, because the end is the most informative part. */
 static const char *tail(const char *path)
 {
     size_t len = strlen(path);
@@ -122,7 +122,8 @@ static const char *tail(const char *path)
     return len > 100 ? path + len - 100 : path;
 }
 
-/* A backup or a replica has the image open while the VM is off, and writes its bitmaps there. */
+/* Returns true if a marker file shows that a backup or replication has opened the stopped VM's image. They
+ * write their bitmaps to it. */
 static bool is_open_at_rest(const char *path)
 {
     char mark[PATH_MAX];
@@ -133,7 +134,8 @@ static bool is_open_at_rest(const char *path)
     return fd >= 0 && close(fd) == 0;
 }
 
-/* The times are restored before the mark is removed, so they are read again after it. */
+/* Returns true if the image's modification time changed unexpectedly. A backup restores that time before
+ * it removes its marker, so the time is read again after the marker check. */
 static bool is_modified(const struct image_file *file, const struct image_entry *before)
 {
     struct image_file again = *file;
@@ -146,7 +148,7 @@ static bool is_modified(const struct image_file *file, const struct image_entry 
            again.entry.mtime_ns != before->mtime_ns;
 }
 
-/* Whether this is not the file as the VM left it; why says so. */
+/* Returns true if the file was replaced or modified since the VM last used it, and explains that in `why`. */
 static bool differs(const struct check *c, const struct image_file *file, char why[REASON_SIZE])
 {
     const struct image_entry *now = &file->entry, *before = recorded(c, now->path);
@@ -173,8 +175,9 @@ static bool differs(const struct check *c, const struct image_file *file, char w
     return false;
 }
 
-/* An overlay is obsolete once the VM has run on its backing file, as after a block commit. The next
- * snapshot may get the same name and inode, but not the same time. */
+/* Returns true if the record lists the overlay as obsolete, because the VM has since run on its backing
+ * file, as after a block commit. The time is compared too, because the next snapshot may get the same name
+ * and inode. */
 static bool is_known(const struct check *c, const struct image_file *overlay)
 {
     const struct image_entry *known =
@@ -201,7 +204,7 @@ static bool is_newer(const struct check *c, const struct image_file *overlay, ch
     return true;
 }
 
-/* Prints each reason against a start. Returns how many there are; first gets the first. */
+/* Prints each reason not to start the VM, and returns their number. Copies the first reason to `first`. */
 static unsigned say_objections(const struct check *c, char first[REASON_SIZE])
 {
     char why[REASON_SIZE];
@@ -219,7 +222,8 @@ static unsigned say_objections(const struct check *c, char first[REASON_SIZE])
     return n;
 }
 
-/* "first": an older version has run the VM, and has not recorded what its block commits left behind. */
+/* Checks the images before a start. Mode "first" does not search the disks' directories, because an older
+ * version ran the VM and did not record the overlays that its block commits left. */
 static int check_start(struct check *c)
 {
     char first[REASON_SIZE], more[32] = "";
@@ -253,7 +257,8 @@ int images_check_start(void)
     return *ocf_get("image_check") == '\0' ? OCF_SUCCESS : check_fini(&c, check_start(&c));
 }
 
-/* Before many VMs are added: names those that may have an overlay, and so need the check of mode "add". */
+/* Before many VMs are added, prints those whose disks may have an overlay. Only they need the check of
+ * mode "add". */
 static int screen(struct check *c)
 {
     const char *name = NULL;
@@ -273,13 +278,13 @@ static int screen(struct check *c)
     return rc == RC_OK ? say_record(c, "screened") : rc;
 }
 
-/* ---- while it runs (D11) ---- */
+/* ---- while the VM runs (D11) ---- */
 
 enum held {
     HELD_NOT,
     HELD_READING,
     HELD_WRITING,
-    HELD_UNNAMED /* QEMU has a file open that had this path, and has it no more */
+    HELD_UNNAMED /* QEMU's open file was deleted or replaced at this path */
 };
 
 static enum held held_by_fd(int dir, const char *fd, const struct image_file *file, const char *real,
@@ -297,7 +302,7 @@ static enum held held_by_fd(int dir, const char *fd, const struct image_file *fi
     }
     named = strncmp(link, real, len) == 0 && (link[len] == '\0' || strcmp(link + len, " (deleted)") == 0);
     known = fstatat(dir, fd, &st, 0) == 0 && S_ISREG(st.st_mode);
-    /* A volume that was mounted again has another device number, and the same inodes. */
+    /* A remounted volume has a different device number, but the same inodes. */
     if (known
             ? st.st_ino == file->entry.inode && (st.st_dev == file->dev || st.st_ino == inode_before || named)
             : named && file->entry.inode != 0 && (inode_before == 0 || file->entry.inode == inode_before)) {
@@ -330,7 +335,7 @@ static enum held held_by(int pid, const struct image_file *file, const struct im
     return held == HELD_NOT && unnamed ? HELD_UNNAMED : held;
 }
 
-/* The header of a lost image cannot be read, so its backing files stay as they were recorded. */
+/* Keeps the recorded backing files of a lost image, because its header cannot be read. */
 static void keep_backing(struct check *c, const char *target)
 {
     for (size_t i = 0; i < c->given.n; i++) {
@@ -343,7 +348,8 @@ static void keep_backing(struct check *c, const char *target)
     }
 }
 
-/* The VM writes to the image, so a mark beside it is that of a backup that was killed. */
+/* Removes a backup's marker file. Since the VM writes to the image, the marker was left by a killed
+ * backup. */
 static void remove_mark(const char *path)
 {
     char mark[PATH_MAX];
@@ -352,7 +358,7 @@ static void remove_mark(const char *path)
     (void)unlink(mark);
 }
 
-/* Records the files that QEMU has open. *lost: the path of one that has lost its name, or NULL. */
+/* Records the files that QEMU has open. *lost gets the path of one that was deleted or replaced, or NULL. */
 static int keep_files(struct check *c, int pid, const char **lost)
 {
     int rc = RC_OK;
@@ -372,7 +378,7 @@ static int keep_files(struct check *c, int pid, const char **lost)
             keep_backing(c, now.target);
         } else if (held != HELD_NOT) {
             if (before != NULL && before->inode == now.inode && before->mtime_ns < now.mtime_ns) {
-                now.mtime_ns = before->mtime_ns; /* the guest's writes are no news */
+                now.mtime_ns = before->mtime_ns; /* the guest's writes do not change the record */
             }
             keep(c, &now, now.kind);
         } else if (now.kind == IMAGE_DISK) {
@@ -382,8 +388,9 @@ static int keep_files(struct check *c, int pid, const char **lost)
     return *lost != NULL ? RC_OK : rc;
 }
 
-/* D10: an overlay is obsolete only if QEMU writes to its backing file. Else the definition has yet to follow
- * a new snapshot. A clone that another VM uses stays a reason to ask. */
+/* Records obsolete overlays (D10). An overlay is obsolete only if QEMU writes to its backing file;
+ * otherwise it is a new snapshot that the definition does not name yet. A clone that another VM uses is
+ * not added, so a start still needs confirmation. */
 static void keep_overlays(struct check *c, int pid)
 {
     for (size_t i = 0; i < c->overlays.n; i++) {
@@ -392,7 +399,7 @@ static void keep_overlays(struct check *c, int pid)
         if (is_known(c, overlay) ||
             (!overlay->foreign && held_by(pid, base, recorded(c, base->entry.path)) == HELD_WRITING)) {
             struct image_entry entry = overlay->entry;
-            bool scratch = held_by(pid, overlay, NULL) != HELD_NOT; /* of a backup job, which writes to it */
+            bool scratch = held_by(pid, overlay, NULL) != HELD_NOT; /* a backup job's scratch file */
 
             entry.mtime_ns = scratch ? 0 : entry.mtime_ns;
             keep(c, &entry, scratch ? IMAGE_KNOWN : IMAGE_OVERLAY);
@@ -400,7 +407,8 @@ static void keep_overlays(struct check *c, int pid)
     }
 }
 
-/* guard: prints a record only if an image is lost, and fails then. */
+/* Prints the record of a running VM's images. With `guard`, does so only if an image is lost, and then
+ * returns RC_REFUSED. */
 static int check_running(struct check *c, bool guard)
 {
     int pid = qemu_find(vm.uuid),
@@ -419,7 +427,8 @@ static int check_running(struct check *c, bool guard)
     return guard ? RC_REFUSED : rc;
 }
 
-/* Without libvirt and /proc, so that it is cheap for many VMs. */
+/* Prints the VMs whose images may have changed. Uses neither libvirt nor /proc, so that it is cheap for
+ * many VMs. */
 static int watch(struct check *c)
 {
     const char *uuid = NULL;
@@ -442,9 +451,10 @@ static int watch(struct check *c)
     return rc;
 }
 
-/* ---- after it has stopped ---- */
+/* ---- after the VM has stopped ---- */
 
-/* A file that was replaced meanwhile keeps its old entry, so that the next start notices it. */
+/* Prints the record with the files' final modification times. A file that was replaced keeps its old
+ * entry, so that the next start detects it. */
 static int seal(struct check *c)
 {
     int rc = read_given(c);
@@ -508,11 +518,12 @@ static int do_seal(void)
 {
     struct check c = {.e = ERR_INIT};
 
-    (void)seal(&c); /* the cluster asks again later */
+    (void)seal(&c); /* on failure, the cluster retries later */
     return check_fini(&c, RC_OK);
 }
 
-/* Runs fn in a child and passes on what it prints. -1: the storage hangs, which keeps no VM from stopping. */
+/* Runs fn in a child and passes on its output. Returns -1 if the storage hangs, which must not prevent a
+ * stop. */
 static int ask(int (*fn)(void))
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -526,7 +537,8 @@ static int ask(int (*fn)(void))
     return rc;
 }
 
-/* D11: the image may have been deleted a moment ago, and the cluster does not know yet. */
+/* The agent checks again, because the image may have been deleted so recently that the cluster does not
+ * know yet (D11). */
 int images_guard(void)
 {
     return mode_is("guard") && ask(do_guard) == OCF_ERR_GENERIC

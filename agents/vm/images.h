@@ -8,12 +8,12 @@
 #ifndef CLUSTERD_AGENTS_IMAGES_H
 #define CLUSTERD_AGENTS_IMAGES_H
 
-/* D10, before a launch: OCF_SUCCESS, or fails because a disk is not the VM's newest state. */
+/* Before a launch, fails if a disk is not the VM's newest state (D10). Returns an OCF code. */
 int images_check_start(void);
 
-/* D11, before a stop or save: OCF_SUCCESS, or fails because the running VM has the last copy of a disk. */
+/* Before a stop or save, fails if the running VM holds the last copy of a disk (D11). Returns an OCF code. */
 int images_guard(void);
-/* After a stop: prints the record with the final times of the files. */
+/* After a stop, prints the record with the files' final modification times. */
 void images_seal(void);
 
 #endif

@@ -6,7 +6,7 @@
 #include "common/hash.h"
 #include "common/rc.h"
 
-#define MAGIC   "clusterd-snapshots 1\n" /* for people who look into the file */
+#define MAGIC   "clusterd-snapshots 1\n" /* readable, for anyone who inspects the file */
 #define CURRENT 1u
 #define REFUSED 2u
 
@@ -30,7 +30,7 @@ void kept_fini(struct kept *k)
     kept_init(k);
 }
 
-/* Takes name and xml over, also when it fails. */
+/* Appends an item. Takes ownership of name and xml, even on failure. */
 static struct kept_item *add(struct kept *k, enum kept_kind kind, char *name, char *xml)
 {
     struct kept_item item = {.kind = kind, .name = name, .xml = xml}, *more = k->item;
@@ -71,7 +71,7 @@ void kept_remove(struct kept *k, struct kept_item *item)
     k->n--;
 }
 
-/* The hash of the rest stands first, so that a torn or edited file is seen. */
+/* The file starts with a hash of the rest, so that a torn write or an edit is detected. */
 void kept_format(const struct kept *k, struct buf *out)
 {
     static const size_t head = sizeof MAGIC - 1 + 32;

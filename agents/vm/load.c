@@ -1,5 +1,5 @@
 /*
- * load.c - the action `load`: counters of what this host and its VMs have used.
+ * load.c - the action `load`: prints resource usage counters for this host and its VMs.
  *
  * They come from /proc, not from libvirt. libvirt's statistics query QEMU, and a query that hangs on lost
  * storage would keep the VM from migrating away (D8).
@@ -18,7 +18,8 @@
 
 #define FILE_MAX (16u << 20)
 
-/* The file's text, valid until the next call with this buffer; "" if it cannot be read. */
+/* Reads the file whose path is given printf-style. The text is valid until b is reused, and is "" if the
+ * file cannot be read. */
 static __attribute__((format(printf, 2, 3))) const char *text_of(struct buf *b, const char *fmt, ...)
 {
     char path[PATH_MAX], chunk[4096];
@@ -38,7 +39,7 @@ static __attribute__((format(printf, 2, 3))) const char *text_of(struct buf *b, 
     return b->failed ? "" : (const char *)b->data;
 }
 
-/* The number that is so many words behind the start of the text; 0 if there is none. */
+/* Skips `words` words of the text and returns the number that follows, or 0 if there is none. */
 static uint64_t word_at(const char *text, unsigned words)
 {
     for (; text != NULL && words > 0; words--) {
@@ -60,7 +61,8 @@ static uint64_t ticks_us(uint64_t ticks)
     return ticks * (1000000 / (uint64_t)sysconf(_SC_CLK_TCK));
 }
 
-/* What libvirt calls vcpu.N.delay. QEMU names these threads "CPU 0/KVM", "CPU 0/TCG" or "ALL CPUs/TCG". */
+/* Returns the time that the vCPU threads have waited for a host CPU (libvirt's vcpu.N.delay). QEMU names
+ * these threads "CPU 0/KVM", "CPU 0/TCG" or "ALL CPUs/TCG". */
 static uint64_t ready_us(struct buf *b, pid_t pid)
 {
     AUTO_CLOSEDIR DIR *tasks = NULL;
@@ -80,7 +82,8 @@ static uint64_t ready_us(struct buf *b, pid_t pid)
     return ns / 1000;
 }
 
-/* The bytes received and sent by one device of /proc/net/dev, whose lines begin with blanks and "NAME:". */
+/* Returns the bytes received and sent by one device. `devices` is the text of /proc/net/dev, whose lines
+ * begin with spaces and "NAME:". */
 static uint64_t device_bytes(const char *devices, const char *name, size_t len)
 {
     for (const char *line = devices; line != NULL; line = behind(line, "\n")) {
@@ -92,7 +95,7 @@ static uint64_t device_bytes(const char *devices, const char *name, size_t len)
     return 0;
 }
 
-/* libvirt's status file names the host's device for each interface. */
+/* Returns the VM's total network traffic. libvirt's status file names the host device of each interface. */
 static uint64_t network_bytes(struct buf *b, const char *vm_name, const char *devices)
 {
     const char *at = text_of(b, "%s/%s.xml", ocf_get("libvirt_run_dir"), vm_name);
@@ -111,12 +114,12 @@ static uint64_t network_bytes(struct buf *b, const char *vm_name, const char *de
 static void print_vm(struct buf *b, const struct qemu *q, const char *devices)
 {
     const char *stat =
-        strrchr(text_of(b, "/proc/%d/stat", (int)q->pid), ')'); /* the name may hold anything */
+        strrchr(text_of(b, "/proc/%d/stat", (int)q->pid), ')'); /* the process name may contain ')' */
     uint64_t cpu = ticks_us(word_at(stat, 12) + word_at(stat, 13)), swap, disk;
     const char *io;
 
     if (stat == NULL) {
-        return; /* it has exited */
+        return; /* the process has exited */
     }
     swap = word_at(behind(text_of(b, "/proc/%d/status", (int)q->pid), "\nVmSwap:"), 0);
     io = text_of(b, "/proc/%d/io", (int)q->pid);
@@ -128,7 +131,7 @@ static void print_vm(struct buf *b, const struct qemu *q, const char *devices)
 static void print_host(struct buf *b)
 {
     static const unsigned busy[] = {1, 2, 3, 6,
-                                    7}; /* user, nice, system, irq and softirq, of the line "cpu" */
+                                    7}; /* user, nice, system, irq and softirq in the "cpu" line */
     const char *stat = text_of(b, "/proc/stat");
     uint64_t ticks = 0, stall_us;
     struct timespec now;

@@ -1,4 +1,7 @@
-/* lock-disks: a VM's block devices and servers' disks are its own, on all hosts (C7): disk_keeper.h. */
+/*
+ * lock_disks.c - locks a VM's block devices and network disks against use on other hosts (C7). See
+ * disk_keeper.h.
+ */
 #include <stdio.h>
 
 #include "disk/disk_keeper.h"
@@ -19,7 +22,8 @@ static int lock_disks(enum disk_use use)
                     vm.name, e.msg);
 }
 
-/* What Ceph keeps for a host that is off. It gives that up by itself later: no reason to keep the VM down. */
+/* Breaks the Ceph locks of a powered-off host. A failure does not prevent the start, because Ceph releases
+ * such locks later. */
 static void shut_out(void)
 {
     struct err e = ERR_INIT;
@@ -36,7 +40,7 @@ int vm_lock_disks(void)
 {
     int rc;
 
-    disk_keeper_end(vm.uuid); /* of its last life here, which has just ended */
+    disk_keeper_end(vm.uuid); /* left from the VM's previous run here */
     rc = lock_disks(DISK_STARTS);
     if (rc == OCF_SUCCESS && *ocf_get("nodes_off") != '\0') {
         shut_out();
@@ -49,7 +53,7 @@ void vm_keep_disks(void)
     (void)disk_keeper_start(&vm.domain, DISK_RUNS, NULL, NULL);
 }
 
-/* Whatever else may be wrong with a domain is for libvirt to say. */
+/* An unreadable definition is not an error here, because libvirt reports such problems itself. */
 static int lock_any(struct action *a)
 {
     if (vm_definition(&vm.domain, &a->error) != RC_OK) {

@@ -30,7 +30,7 @@ static void put(const char *value, void *ctx)
     }
 }
 
-/* The file's first line; "" if it cannot be read or does not fit. */
+/* Returns the file's first line, or "" if it cannot be read or does not fit. */
 static const char *read_line(const char *directory, const char *file, char line[OFFER_SIZE])
 {
     char path[PATH_MAX];
@@ -68,7 +68,8 @@ static bool has_foreign_hook(const char *root)
     return found;
 }
 
-/* The kernel accepts any number as a limit, and sums of such numbers would overflow. */
+/* Reads a page count, capped at UINT_MAX. The kernel accepts any number as a limit, and sums of such
+ * numbers would overflow. */
 static unsigned long long read_pages(const char *pool, const char *file)
 {
     char line[OFFER_SIZE];
@@ -77,7 +78,7 @@ static unsigned long long read_pages(const char *pool, const char *file)
     return pages < UINT_MAX ? pages : UINT_MAX;
 }
 
-/* Pages that the kernel may allocate on demand count too. */
+/* Lists the size of each huge page pool, including pages that the kernel may allocate on demand. */
 static void put_hugepages(const char *root, struct buf *out)
 {
     char pattern[PATH_MAX], value[64];
@@ -90,7 +91,8 @@ static void put_hugepages(const char *root, struct buf *out)
     for (size_t i = 0; i < pools.gl_pathc; i++) {
         const char *pool = pools.gl_pathv[i];
         unsigned long long now = read_pages(pool, "nr_hugepages");
-        unsigned long long surplus = read_pages(pool, "surplus_hugepages"); /* part of both other numbers */
+        unsigned long long surplus =
+            read_pages(pool, "surplus_hugepages"); /* counted in both other numbers */
         unsigned long long pages =
             (now > surplus ? now - surplus : 0) + read_pages(pool, "nr_overcommit_hugepages");
 

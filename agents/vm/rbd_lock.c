@@ -13,12 +13,12 @@
 #include "common/rc.h"
 
 #define XML(text) ((const xmlChar *)(text))
-#define ANSWER_S  "10"   /* Ceph may be away, too */
-#define BLOCKED_S "3600" /* as long as Ceph itself does */
+#define ANSWER_S  "10"   /* timeout, because Ceph may be unreachable too */
+#define BLOCKED_S "3600" /* the same duration as Ceph's own blocklisting */
 #define RBD       "rbd:"
-#define AUTO      "auto " /* a lock that QEMU takes by itself; others are their owners' business */
+#define AUTO      "auto " /* prefix of QEMU's automatic locks; others are left alone */
 
-/* The name in the disk's <auth username='…'>; without one Ceph's programs are client.admin. */
+/* Gets the Ceph user from the disk's <auth username='…'>. The default is "admin", as in Ceph's tools. */
 static void name_user(const struct domain_disk *k, char out[128])
 {
     (void)snprintf(out, 128, "admin");
@@ -32,7 +32,7 @@ static void name_user(const struct domain_disk *k, char out[128])
     }
 }
 
-/* libvirt keeps its key for itself. */
+/* Returns true if this host has the user's keyring. Ceph's tools cannot use libvirt's secret. */
 static bool has_key(const char *user)
 {
     char path[256];
@@ -49,7 +49,8 @@ static int block_with(const char *command, const char *user, const char *client,
     return program_run(args, e);
 }
 
-/* Before Ceph 16 the command is "blacklist"; `ceph` reports an unknown command as EINVAL. */
+/* Adds the client to the blocklist. Before Ceph 16 the command is "blacklist"; `ceph` reports an unknown
+ * command as EINVAL. */
 static int block(const char *user, const char *client, struct err *e)
 {
     struct err first = ERR_INIT;
@@ -71,7 +72,7 @@ static const char *text_of(json_object *lock, const char *key)
                : "";
 }
 
-/* False: this is not a lock as rbd prints it. */
+/* Appends the lock's client if the lock is automatic. Returns false if the lock has no ID or address. */
 static bool add_holder(const char *id, json_object *lock, struct buf *clients)
 {
     const char *client = text_of(lock, "address");
@@ -129,7 +130,7 @@ static int break_lock(const struct domain_disk *k, const char *user, struct err 
 
 static void say_remedy(const char *user, int rc, struct err *e)
 {
-    static const char failed[] = "' failed: "; /* says who only watches the time */
+    static const char failed[] = "' failed: "; /* strip the prefix, which names `timeout` */
     const char *said = strstr(e->msg, failed);
     char why[sizeof e->msg];
 

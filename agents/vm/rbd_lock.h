@@ -1,10 +1,11 @@
 /*
- * rbd_lock.h - Ceph's own fence, for VMs of a host that was switched off (C7).
+ * rbd_lock.h - blocklists the Ceph clients of a powered-off host, so that its VMs can write elsewhere
+ * without delay (C7).
  *
- * Who writes to an image of Ceph holds its exclusive lock. A host that is off has it still, and what it has
- * sent last may be on its way. Ceph waits for half a minute; then it puts that client on its blocklist, takes
- * nothing of it any more, and gives the lock away. The cluster knows earlier that nobody has the VM (C1, S3).
- * So it does the same at once, for exactly that client: the host's next boot has others.
+ * A client that writes to an RBD image holds the image's exclusive lock. A powered-off host still has that
+ * lock, and its last writes may be in flight. Ceph waits half a minute, then blocklists the client and
+ * passes the lock on. The cluster knows sooner that the VM runs nowhere (C1, S3), so it blocklists that
+ * client immediately. The host's next boot uses new clients, which are not affected.
  */
 #ifndef CLUSTERD_AGENTS_RBD_LOCK_H
 #define CLUSTERD_AGENTS_RBD_LOCK_H
@@ -16,12 +17,14 @@
 #include "domain/domain.h"
 
 /*
- * Parses `rbd lock ls --format json`: an array of locks, or in older versions an object keyed by lock id.
- * Appends the address of each client that holds an automatic lock, with its NUL. False: unknown format.
+ * Parses `rbd lock ls --format json`: an array of locks, or in older versions an object keyed by lock ID.
+ * Appends the NUL-terminated address of each client that holds an automatic lock. Returns false for an
+ * unknown format.
  */
 bool rbd_lock_holders(const char *text, struct buf *clients);
 
-/* RC_OK; else e says what kept it from that, and Ceph does it later. */
+/* Blocklists the lock holders of the domain's writable, unshared RBD disks. On failure, sets e; Ceph then
+ * breaks the locks after its own timeout. */
 int rbd_locks_break(const struct domain *d, struct err *e);
 
 #endif

@@ -19,7 +19,7 @@
 
 #define RESUMED_EARLY "somebody tried to resume it before its disk images were reopened"
 
-/* QEMU locks these bytes of an active image: it writes to the image, or forbids others to. */
+/* QEMU locks these bytes of an active image, to show that it writes to the image or forbids other writers. */
 enum { LOCK_WRITES = 101, LOCK_NO_WRITERS = 201 };
 
 DEFINE_CLEANUP(cleanup_object, struct json_object *, json_object_put)
@@ -39,7 +39,8 @@ static bool is_image(const xmlNode *n)
 
 /* ---- the files ---- */
 
-/* D10: it is the file that the VM had open on the source, and QEMU's user can open it. */
+/* Checks that the image is the file that the VM had open on the source (D10), and lets QEMU's user open
+ * it. */
 static int take_file(const xmlNode *image, pid_t qemu, struct err *e)
 {
     const char *path = placeholder_attribute(image, "path"), *volume = placeholder_attribute(image, "volume");
@@ -65,7 +66,7 @@ static int take_file(const xmlNode *image, pid_t qemu, struct err *e)
     return RC_OK;
 }
 
-/* 1: the descriptor holds a lock of an active image; 0: it does not; -1: unknown. */
+/* Returns 1 if QEMU's descriptor fd holds a lock of an active image, 0 if not, or -1 if unknown. */
 static int holds_active_lock(pid_t qemu, const char *fd)
 {
     AUTO_FCLOSE FILE *f = NULL;
@@ -78,7 +79,7 @@ static int holds_active_lock(pid_t qemu, const char *fd)
         long first, last;
         char *rest;
 
-        /* lock: 2: OFDLCK ADVISORY READ -1 fe:00:1234 201 201 */
+        /* Example line: "lock: 2: OFDLCK ADVISORY READ -1 fe:00:1234 201 201" */
         (void)sscanf(line, "lock: %*s %*s %*s %*s %*s %*s %n", &range);
         first = strtol(line + range, &rest, 10);
         last = strtol(rest, NULL, 10);
@@ -91,8 +92,9 @@ static int holds_active_lock(pid_t qemu, const char *fd)
 }
 
 /*
- * Even a failed resume activates some images, and QEMU then keeps the placeholder's empty qcow2 tables. The
- * locks show that, and survive reopening. Other VMs may lock the same file, so only this QEMU's locks count.
+ * Fails if QEMU has activated the image. Even a failed resume activates some images, and QEMU then keeps
+ * the placeholder's empty qcow2 tables. The locks reveal that, and survive reopening. Other VMs may lock
+ * the same file, so only this QEMU's locks count.
  */
 static int check_inactive(pid_t qemu, const struct stat *image, struct err *e)
 {
@@ -117,7 +119,8 @@ static int check_inactive(pid_t qemu, const struct stat *image, struct err *e)
     return active == 0 ? RC_OK : err_set(e, RC_CORRUPT, RESUMED_EARLY);
 }
 
-/* QEMU reports no error when it keeps a placeholder open, and the guest would read zeros. */
+/* Checks that QEMU has every real image open, and no placeholder. QEMU reports no error when it keeps a
+ * placeholder open, and the guest would read zeros. */
 static int verify(xmlNode *list, pid_t qemu, struct err *e)
 {
     for (xmlNode *n = list->children; n != NULL; n = n->next) {
@@ -154,8 +157,9 @@ static bool is_listed(xmlNode *list, struct json_object *node)
 }
 
 /*
- * blockdev-reopen needs all options that a node was opened with. They differ between libvirt versions, and
- * only QEMU's command line has them. A QEMU that has never run has no hotplugged disks.
+ * Reads the -blockdev options from QEMU's command line. blockdev-reopen needs all options that a node was
+ * opened with, and they differ between libvirt versions. The list is complete, because a QEMU that has
+ * never run has no hot-plugged disks.
  */
 static int read_nodes(pid_t qemu, struct json_object *nodes, struct err *e)
 {
@@ -199,8 +203,8 @@ static int deactivate(const struct qmp *q, struct json_object *nodes, struct err
     return rc == RC_USAGE ? RC_OK : rc; /* older QEMU versions do not activate the images */
 }
 
-/* After deactivate(), the locks no longer show a manual resume. QEMU counts the guest's requests from its
- * arrival. */
+/* Fails if the guest has made any disk request since it arrived. After deactivate(), the locks no longer
+ * reveal a manual resume. */
 static int check_unused(virDomainPtr dom, struct err *e)
 {
     virDomainBlockStatsStruct all;
@@ -225,7 +229,8 @@ static void toggle_direct_io(struct json_object *node)
     }
 }
 
-/* QEMU opens a file by its name again only if O_DIRECT changes. */
+/* Reopens the listed images with direct I/O toggled, because QEMU opens a file by name again only if
+ * O_DIRECT changes. */
 static int reopen_toggled(const struct qmp *q, xmlNode *list, struct json_object *nodes, struct err *e)
 {
     struct json_object *files = json_object_new_array();
@@ -256,7 +261,7 @@ static int reopen_listed(virDomainPtr dom, xmlNode *list, struct err *e)
     rc = rc == RC_OK ? deactivate(&q, nodes, e) : rc;
     rc = rc == RC_OK ? check_unused(dom, e) : rc;
     rc = rc == RC_OK ? reopen_toggled(&q, list, nodes, e) : rc;
-    rc = rc == RC_OK ? reopen_toggled(&q, list, nodes, e) : rc; /* C4: back to the VM's own cache mode */
+    rc = rc == RC_OK ? reopen_toggled(&q, list, nodes, e) : rc; /* restores the VM's own cache mode (C4) */
     return rc == RC_OK ? verify(list, qemu, e) : rc;
 }
 

@@ -20,12 +20,12 @@
 
 #define PLACEHOLDERS_URI "https://clusterd.invalid/xml/placeholders/1" /* also in qemu.d/clusterd */
 
-/* An attribute of such an element, borrowed from its tree; "" if it is missing. */
+/* Returns an attribute of a placeholder element, borrowed from its tree, or "" if it is missing. */
 const char *placeholder_attribute(const xmlNode *element, const char *name);
 /*
- * Before a VM resumes, or counts as resumed. RC_OK: it never had placeholders, or now has only its real
- * images open. RC_CORRUPT: it may have used a placeholder, and must be stopped. It may be repeated after any
- * failure.
+ * Reopens the real images. Call this before a VM resumes or is reported as resumed. Returns RC_OK if the
+ * VM had no placeholders or now has only its real images open. RC_CORRUPT means that the VM may have used
+ * a placeholder and must be stopped. The call may be repeated after any failure.
  */
 int reopen_images(virDomainPtr dom, struct err *e);
 

@@ -18,12 +18,12 @@
 #include "vm/kept.h"
 #include "vm/vm.h"
 
-#define TAKE_MS 5000 /* somebody who makes both agree needs less */
+#define TAKE_MS 5000 /* wait for the lock; a synchronisation takes less */
 #define LAST_MS 3000
 
-/* ---- what libvirt knows ---- */
+/* ---- reading libvirt's metadata ---- */
 
-/* How many it knows; -1: it cannot say. */
+/* Returns the number of snapshots and checkpoints in libvirt, or -1 on error. */
 static int count(virDomainPtr dom)
 {
     int snapshots = virDomainListAllSnapshots(dom, NULL, 0);
@@ -32,7 +32,8 @@ static int count(virDomainPtr dom)
     return checkpoints < 0 ? -1 : snapshots + checkpoints;
 }
 
-/* While one is being made, libvirt may not know its name yet. */
+/* Sets the error for a failed listing. Returns RC_BUSY if the domain is busy, because libvirt may not know
+ * the name of a snapshot that is still being created. */
 static int no_answer(virDomainPtr dom, struct err *e)
 {
     (void)err_set(e, RC_FAILED, "cannot list the VM's snapshots in libvirt: %s", virt_why());
@@ -104,14 +105,14 @@ static int read_libvirt(virDomainPtr dom, struct kept *k, struct err *e)
     return rc;
 }
 
-/* ---- one VM's two sides ---- */
+/* ---- the metadata file and libvirt's metadata of one VM ---- */
 
 struct sides {
     virDomainPtr dom;
-    char path[PATH_MAX]; /* the file */
-    char life[64];       /* the QEMU process that runs now */
-    int lock;            /* held while the two are made to agree */
-    struct buf text;     /* the file as it is */
+    char path[PATH_MAX]; /* the metadata file */
+    char life[64];       /* identifies the current QEMU process */
+    int lock;            /* held during the synchronisation */
+    struct buf text;     /* the file's current contents */
     struct kept file, libvirt;
 };
 
@@ -120,7 +121,7 @@ static void lock_name(char out[QEMU_UUID_SIZE + 16])
     (void)snprintf(out, QEMU_UUID_SIZE + 16, "%s.snapshots", vm.uuid);
 }
 
-/* Since this QEMU process has begun, libvirt has got back what the file has. */
+/* Returns true if the file's metadata was already loaded into libvirt for the current QEMU process. */
 static bool is_given_back(const struct sides *s)
 {
     char name[QEMU_UUID_SIZE + 16], note[128];
@@ -141,7 +142,8 @@ static int take_lock(struct sides *s, long ms, struct err *e)
 
 static bool give_snapshot(const struct sides *s, const struct kept_item *item);
 
-/* A revert would start QEMU with the disk paths that libvirt has in the snapshot. */
+/* Redefines libvirt's snapshots with the new disk paths. Otherwise a revert would start QEMU with the old
+ * paths. */
 static int redefine_moved(const struct sides *s, const struct domain *d, struct err *e)
 {
     CLEANUP(kept_fini) struct kept moved = {.n = 0};
@@ -163,7 +165,7 @@ static int redefine_moved(const struct sides *s, const struct domain *d, struct 
     return rc == RC_CORRUPT ? RC_OK : rc; /* read_file() reports that */
 }
 
-/* The VM's files have been copied: its snapshots name the copies from now on. */
+/* Switches the metadata to the new paths after the VM's files have been copied. */
 static int take_moved(struct sides *s, const struct domain *d, struct err *e)
 {
     int rc = take_lock(s, TAKE_MS, e);
@@ -207,7 +209,7 @@ static int begin(struct sides *s, virDomainPtr dom, struct err *e)
     s->lock = -1;
     (void)snprintf(s->life, sizeof s->life, "domain %u, QEMU %d;", virDomainGetID(dom), qemu_find(vm.uuid));
     rc = find_file(s, e);
-    return rc == RC_NOT_FOUND && count(dom) == 0 ? RC_OK : rc; /* without any it needs no place for them */
+    return rc == RC_NOT_FOUND && count(dom) == 0 ? RC_OK : rc; /* no snapshots, so no file is needed */
 }
 
 static void end(struct sides *s)
@@ -220,13 +222,13 @@ static void end(struct sides *s)
     kept_fini(&s->libvirt);
 }
 
-/* Neither side has any: the case of most VMs. */
+/* Returns true if there is no metadata file and libvirt has no snapshots or checkpoints, as for most VMs. */
 static bool is_nothing(const struct sides *s)
 {
     return access(s->path, F_OK) < 0 && errno == ENOENT && count(s->dom) == 0;
 }
 
-/* A damaged one is put aside: what libvirt has now counts. */
+/* Reads the metadata file. A damaged file is renamed, and libvirt's current metadata is used instead. */
 static int read_file(struct sides *s, struct err *e)
 {
     char aside[PATH_MAX + 8];
@@ -246,7 +248,8 @@ static int read_file(struct sides *s, struct err *e)
     return rc;
 }
 
-/* The file becomes what libvirt has, and what that has refused. */
+/* Writes libvirt's metadata to the file, plus the items that libvirt has rejected. Deletes the file if
+ * that list is empty. */
 static int write_file(struct sides *s, struct err *e)
 {
     char folder[PATH_MAX];
@@ -279,7 +282,7 @@ static int write_file(struct sides *s, struct err *e)
     return rc;
 }
 
-/* ---- giving back ---- */
+/* ---- loading the metadata into libvirt ---- */
 
 static bool give_snapshot(const struct sides *s, const struct kept_item *item)
 {
@@ -306,7 +309,8 @@ static bool give_checkpoint(const struct sides *s, const struct kept_item *item)
     return checkpoint != NULL;
 }
 
-/* What is left of its bitmaps would be in the way of a new one of that name, and of every revert. */
+/* Deletes the leftover bitmaps of a dropped checkpoint. They would block a new checkpoint with that name,
+ * and every revert. */
 static void clear_checkpoint(const struct sides *s, const struct kept_item *item)
 {
     virDomainCheckpointPtr checkpoint =
@@ -323,8 +327,9 @@ static void clear_checkpoint(const struct sides *s, const struct kept_item *item
 }
 
 /*
- * A checkpoint without its bitmap is worth nothing: whoever made it needs a full backup next. A snapshot's
- * data are there all the same, so its description is kept for a libvirt that takes it.
+ * Redefines the file's items in libvirt. A checkpoint with a damaged bitmap is useless and is dropped, so
+ * the next backup must be full. A rejected snapshot still has its data, so its metadata is kept for a
+ * later attempt.
  */
 static void give(struct sides *s)
 {
@@ -348,7 +353,8 @@ static void give(struct sides *s)
     }
 }
 
-/* Under the lock. */
+/* Loads the file into libvirt once per QEMU process, and then saves libvirt's metadata to the file. The
+ * caller holds the lock. */
 static int agree(struct sides *s, struct err *e)
 {
     bool known = is_given_back(s);
@@ -395,8 +401,8 @@ void snapshots_tell(virDomainPtr dom)
     }
 }
 
-/* Without a look at the volume, which may hang. What a VM that has just begun has not got back yet, is in the
- * file. */
+/* Returns true if the file may need an update, without accessing the volume, which may hang. Metadata that
+ * was not loaded into libvirt yet is still in the file. */
 static bool may_have_changed(const struct sides *s)
 {
     return is_given_back(s) || count(s->dom) != 0;
@@ -451,11 +457,12 @@ void snapshots_keep_last(virDomainPtr dom)
 
 /* ---- live migration ---- */
 
-/* Held to the end of this process: nobody gives back what is to be away. */
+/* The lock is held until this process exits, so that no other agent reloads the metadata during the
+ * migration. */
 static struct sides moving = {.lock = -1};
 static bool taken;
 
-/* Children first, so that libvirt need not write them anew. */
+/* Deletes libvirt's snapshot metadata, children first, so that libvirt does not have to rewrite them. */
 static int forget_snapshots(virDomainPtr dom)
 {
     AUTO_FREE virDomainSnapshotPtr *list = NULL;
@@ -490,7 +497,7 @@ int snapshots_take(virDomainPtr dom, struct err *e)
         rc = agree(&moving, e);
         taken = rc == RC_OK;
         if (taken) {
-            lock_note(moving.lock, "they are in the file"); /* wherever it runs next, here included */
+            lock_note(moving.lock, "they are in the file"); /* so that the next sync reloads them */
         }
         if (taken && (forget_snapshots(dom) < 0 || forget_checkpoints(dom) < 0)) {
             rc = err_set(e, RC_FAILED, "cannot remove the VM's snapshot metadata from libvirt: %s",

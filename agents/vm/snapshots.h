@@ -1,13 +1,14 @@
 /*
- * snapshots.h - a VM's snapshots and checkpoints stay known to libvirt, whatever becomes of its domain.
+ * snapshots.h - preserves libvirt's snapshot and checkpoint metadata across stops and migrations.
  *
- * libvirt forgets them when a transient domain ends, and refuses to migrate one that has any. Their data stay
- * in the images. So a file on the VM's volume (kept.h) follows what libvirt knows while the VM runs, and each
- * new life of the VM gets it back, wherever it begins. Which of the two is right is noted on this host, with
- * the QEMU process that it holds for: that one's libvirt has got the file's, and what is missing there since
- * was deleted by somebody.
+ * libvirt discards the metadata when a transient domain stops, and refuses to migrate a domain that has
+ * any. The data itself stays in the images. So a file on the VM's volume (kept.h) tracks libvirt's
+ * metadata while the VM runs, and is loaded into libvirt wherever the VM runs next.
  *
- * A VM that has none costs two questions to libvirt and one look at its volume.
+ * A lock file on this host records the QEMU process for which the file was loaded. From then on libvirt is
+ * authoritative, and a missing item counts as deleted.
+ *
+ * A VM without snapshots costs two libvirt calls and one file check on its volume.
  */
 #ifndef CLUSTERD_AGENTS_SNAPSHOTS_H
 #define CLUSTERD_AGENTS_SNAPSHOTS_H
@@ -18,28 +19,29 @@
 #include "common/err.h"
 
 /*
- * Makes libvirt and the file agree. What people should know is printed in lines "event: …": a checkpoint that
- * is dropped because its bitmap is damaged, a snapshot that this libvirt does not take back. RC_OK; RC_BUSY:
- * another agent is about to do so; else e says why it could not be done.
+ * Synchronises libvirt's metadata and the file. Prints "event: …" lines for a checkpoint that is dropped
+ * because its bitmap is damaged, and for a snapshot that libvirt rejects. Returns RC_OK, RC_BUSY if
+ * another agent is synchronising, or another error with e set.
  */
 int snapshots_follow(virDomainPtr dom, struct err *e);
-/* The same, said to clusterd: "again: …" where it has to ask once more. */
+/* Calls snapshots_follow(), and on failure prints "again: …" so that clusterd retries. */
 void snapshots_tell(virDomainPtr dom);
-/* Before the domain ends: the file has what libvirt knows. RC_OK, or e says why not. */
+/* Saves libvirt's metadata to the file before the domain stops. Returns RC_OK, or sets e. */
 int snapshots_keep(virDomainPtr dom, struct err *e);
 /*
- * Before a running VM switches to copies of its images; names has FROM and TO in turns, n in all. Its
- * snapshots name the copies as soon as its definition does. RC_OK, or e says why not.
+ * Prepares the metadata before a running VM switches to copies of its images. names holds n paths in FROM,
+ * TO pairs. The snapshots name the copies as soon as the definition does. Returns RC_OK, or sets e.
  */
 int snapshots_move(virDomainPtr dom, const char *const *names, size_t n, struct err *e);
-/* The same before a stop, which must wait for no volume that hangs (S2). */
+/* Like snapshots_keep(), but with a timeout, because a stop must not wait for a hung volume (S2). */
 void snapshots_keep_last(virDomainPtr dom);
 /*
- * Before a live migration: the file has it, and libvirt here does not any more; snapshots_follow() waits
- * until this process has ended. RC_OK, or e says why not, and all is as it was.
+ * Before a live migration, saves the metadata to the file and removes it from this host's libvirt.
+ * snapshots_follow() returns RC_BUSY until this process exits or calls snapshots_return(). On failure,
+ * sets e and leaves libvirt's metadata as it was.
  */
 int snapshots_take(virDomainPtr dom, struct err *e);
-/* The migration has failed, and the domain stays: libvirt gets back what snapshots_take() took. */
+/* After a failed migration, reloads the metadata that snapshots_take() removed from libvirt. */
 void snapshots_return(virDomainPtr dom);
 
 #endif

@@ -23,29 +23,30 @@
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
 
-#define LOG_DIR  "/var/log/swtpm/libvirt/qemu" /* where libvirt has those of its own */
-#define QEMU_DIR "/var/lib/libvirt/qemu"       /* its owner is the user that libvirt runs QEMU as */
+#define LOG_DIR  "/var/log/swtpm/libvirt/qemu" /* where libvirt puts its own swtpm logs */
+#define QEMU_DIR "/var/lib/libvirt/qemu"       /* owned by the user that libvirt runs QEMU as */
 #define ARGS_MAX 24
 #define CTRL_FD  3
-#define LOG_FD   4 /* as QEMU_TPM_LOG says */
+#define LOG_FD   4 /* must match QEMU_TPM_LOG */
 #define EMULATOR "swtpm"
 #define SETUP    "swtpm_setup"
 #define END_MS   2000
-#define COMES_S  30 /* libvirt starts the QEMU of a VM that arrives within a second or two */
+#define COMES_S  30 /* wait for an incoming VM's QEMU; usually takes 1-2 s */
 
 void tpm_socket(const char *uuid, char out[TPM_SOCKET_SIZE])
 {
     (void)snprintf(out, TPM_SOCKET_SIZE, TPM_DIR "/%s.sock", uuid);
 }
 
-/* ---- whose it is ---- */
+/* ---- the emulator's user ---- */
 
 struct owner {
     uid_t uid;
     gid_t gid;
 };
 
-/* libvirt's default is the first one; Debian's package makes no other. */
+/* Returns the user to run swtpm as, or root if none exists. "tss" is libvirt's default, and the only one of
+ * the two that Debian's package creates. */
 static struct owner owner_here(void)
 {
     static const char *const names[] = {"tss", "swtpm"};
@@ -60,7 +61,8 @@ static struct owner owner_here(void)
     return (struct owner){0, 0};
 }
 
-/* The user may have another number on each host, so each start hands the files over. */
+/* Gives the state directory and its files to the user. This is done at each start, because user IDs may
+ * differ between hosts. */
 static int hand_over(const char *state, struct owner to, struct err *e)
 {
     AUTO_CLOSEDIR DIR *d = opendir(state);
@@ -81,7 +83,7 @@ static int hand_over(const char *state, struct owner to, struct err *e)
     return RC_OK;
 }
 
-/* ---- its programs ---- */
+/* ---- running swtpm and swtpm_setup ---- */
 
 static void add(const char **args, size_t *n, const char *arg)
 {
@@ -91,12 +93,12 @@ static void add(const char **args, size_t *n, const char *arg)
     }
 }
 
-/* In the child: nothing of ours stays open but the socket and the log. */
+/* In the child: switches to the user and executes the program, with only the socket and the log open. */
 static void become(const char *const *args, struct owner who, int ctrl, int log)
 {
     int null = open("/dev/null", O_RDWR);
 
-    /* First out of the way of the numbers that they get. */
+    /* First move both descriptors above the numbers that they will get. */
     ctrl = ctrl >= 0 ? fcntl(ctrl, F_DUPFD, 10) : -1;
     log = fcntl(log, F_DUPFD, 10);
     if (dup2(null, 0) < 0 || dup2(log, 1) < 0 || dup2(log, 2) < 0 || (ctrl >= 0 && dup2(ctrl, CTRL_FD) < 0) ||
@@ -121,7 +123,7 @@ static int open_log(const char *name, struct err *e)
     return fd >= 0 ? fd : err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
 }
 
-/* Runs a program to its end. */
+/* Runs a program as `who`, and waits for it to exit. */
 static int run(const char *const *args, struct owner who, const char *name, struct err *e)
 {
     int log = open_log(name, e), status = 0;
@@ -149,7 +151,7 @@ static int run(const char *const *args, struct owner who, const char *name, stru
     return err_set(e, RC_FAILED, "'%s' failed; see " LOG_DIR "/%s-swtpm.log", args[0], name);
 }
 
-/* A program that stays when we have gone: its parent is the host's first process. */
+/* Starts a program that outlives the agent: a double fork makes it a child of init. */
 static int leave(const char *const *args, struct owner who, int ctrl, int log, struct err *e)
 {
     pid_t pid = fork();
@@ -196,7 +198,8 @@ int tpm_make(const struct domain *d, const char *state, struct err *e)
     return rc == RC_OK ? run(args, who, d->name, e) : rc;
 }
 
-/* libvirt's QEMU connects, and nobody else. */
+/* Creates the emulator's listening socket, accessible only to QEMU's user. Returns its descriptor, or
+ * RC_IO. */
 static int listen_at(const char *path, struct err *e)
 {
     struct sockaddr_un a = {.sun_family = AF_UNIX};
@@ -249,7 +252,8 @@ static int launch(const struct domain *d, const char *state, struct owner who, s
     return log >= 0 ? leave(args, who, ctrl, log, e) : RC_IO;
 }
 
-/* Leaves a process that ends the emulator if no QEMU comes for it: the migration has failed before. */
+/* Starts a detached process that terminates the emulator if no QEMU appears, because the migration failed
+ * early. */
 static int watch(const char *uuid, struct err *e)
 {
     pid_t pid = fork();
@@ -291,8 +295,9 @@ int tpm_start(const struct domain *d, const char *state, bool comes, struct err 
         return err_set(e, RC_NOT_FOUND, "'%s': %s", state, strerror(errno));
     }
     /*
-     * C5: until the guest stops there, the state is the source's. Its emulator has locked it, and does not
-     * let go before it ends; ours needs a lock when the VM arrives, so it gets a file of its own.
+     * The state belongs to the source until the guest pauses there (C5). The source's emulator holds the
+     * lock until it exits, but ours needs a lock when the VM arrives. So remove the lock file, and let
+     * ours create a new one.
      */
     (void)snprintf(lock, sizeof lock, "%s/.lock", state);
     (void)unlink(lock);

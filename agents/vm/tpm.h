@@ -1,11 +1,13 @@
 /*
- * tpm.h - the emulator of a VM's TPM (swtpm), which the agents run themselves.
+ * tpm.h - runs swtpm, the emulator of a VM's TPM.
  *
- * It has its state on the VM's volume, and listens at TPM_DIR/UUID.sock for the VM's QEMU. It ends when that
- * one closes the connection, and with it the VM has ended (C4): qemu.h counts an emulator without a QEMU as
- * what is left of one. The state is written by one emulator at a time because a VM has one claim (C1); during
- * a live migration the target's reads nothing and writes nothing before the source's guest has stopped. The
- * lock that each of them takes on the state is the second wall.
+ * swtpm keeps its state on the VM's volume, and listens at TPM_DIR/UUID.sock for the VM's QEMU. It exits
+ * when QEMU closes the connection. The VM counts as stopped only then (C4), because qemu.h treats an
+ * emulator without a QEMU as a remnant of the VM.
+ *
+ * Only one emulator writes the state at a time, because a VM has one claim (C1). In a live migration, the
+ * target's emulator does not touch the state until the guest has paused on the source. swtpm's own lock on
+ * the state is an extra safeguard.
  */
 #ifndef CLUSTERD_AGENTS_TPM_H
 #define CLUSTERD_AGENTS_TPM_H
@@ -18,16 +20,17 @@
 #define TPM_DIR         "/run/clusterd/tpm"
 #define TPM_SOCKET_SIZE 108 /* as in struct sockaddr_un */
 
-/* Where the emulator of that VM listens. */
+/* Gets the path of the socket on which the VM's emulator listens. */
 void tpm_socket(const char *uuid, char out[TPM_SOCKET_SIZE]);
-/* Makes a new TPM, with an endorsement key and its certificates, in the empty folder `state`. */
+/* Creates a new TPM, with an endorsement key and its certificates, in the empty directory `state`. */
 int tpm_make(const struct domain *d, const char *state, struct err *e);
 /*
- * Starts the emulator of a domain's TPM, whose state is in the folder `state`. comes: the VM is coming from
- * another host, where an emulator has that state open. RC_OK, or RC_FAILED, RC_IO, RC_NOT_FOUND (no swtpm).
+ * Starts the emulator for the domain's TPM, whose state is in the directory `state`. `comes` is true for
+ * an incoming migration, while the source's emulator has that state open. Returns RC_OK, RC_FAILED, RC_IO
+ * or RC_NOT_FOUND.
  */
 int tpm_start(const struct domain *d, const char *state, bool comes, struct err *e);
-/* Ends an emulator that no QEMU has come to use. */
+/* Terminates the VM's emulator if the VM has no QEMU process. */
 void tpm_end(const char *uuid);
 
 #endif

@@ -1,4 +1,7 @@
-/* update: a running VM becomes what its next definition says, as far as libvirt can do that while it runs. */
+/*
+ * update.c - the action `update`: applies a pending definition to a running VM, as far as libvirt can do
+ * that live.
+ */
 #include <libxml/tree.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,23 +13,24 @@
 #include "vm/action.h"
 
 #define GONE_MS    100
-#define SPARE_MS   3000 /* for the others, and to say it */
+#define SPARE_MS   3000 /* time reserved for other changes and the report */
 #define KIB_OF_MIB 1024
 
-/* The VM as it is to be, and how its definition differs from that. */
+/* The pending definition, and its differences from the current one. */
 static struct domain next;
 static struct domain_changes changes;
 
-/* One change in one running VM. */
+/* One change that is being applied to the running VM. */
 struct live {
     virDomainPtr dom;
     const struct domain_change *c;
-    char why[200]; /* why it waits; empty: it just does */
+    char why[200]; /* why the change stays pending; may be empty */
 };
 
 /* ---- devices ---- */
 
-/* Whether the running VM has the device (source: with that source). Not known: what makes sure of it. */
+/* Returns true if the running VM has the device; with `source`, its source must match too. If the live XML
+ * is unreadable, returns the answer that makes the caller attempt the attach or detach. */
 static bool is_there(virDomainPtr dom, const xmlNode *device, bool source)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
@@ -47,7 +51,8 @@ static bool do_device(struct live *l, const xmlNode *device, int (*fn)(virDomain
     return done;
 }
 
-/* QEMU asks the guest, which may take its time, or never let it go. */
+/* Hot-unplugs a device and waits for it to disappear. The guest must cooperate, which may take long or
+ * never happen. */
 static bool detach(struct live *l)
 {
     bool there = is_there(l->dom, l->c->was, false);
@@ -71,14 +76,14 @@ static bool change_device(struct live *l)
         return detach(l);
     }
     if (l->c->was == NULL) {
-        /* S8: QEMU refuses an image that another one has open. */
+        /* QEMU refuses an image that another QEMU has open (S8). */
         return is_there(l->dom, l->c->is, true) || do_device(l, l->c->is, virDomainAttachDeviceFlags);
     }
-    /* Another image is another disk: no guest bears that while it runs. */
+    /* A disk's image is never replaced live, because a running guest cannot handle that. */
     return l->c->part != CHANGE_DISK && do_device(l, l->c->is, virDomainUpdateDeviceFlags);
 }
 
-/* ---- the whole ---- */
+/* ---- applying all changes ---- */
 
 static bool said(struct live *l, int rc)
 {
@@ -88,7 +93,7 @@ static bool said(struct live *l, int rc)
     return rc == 0;
 }
 
-/* False: it waits for the next start. */
+/* Applies one change. Returns false if it must wait for the next start. */
 static bool change(struct live *l)
 {
     struct domain_size size = domain_size(&next);
@@ -115,7 +120,7 @@ static int update(struct action *a)
 {
     struct change_list left = {.more = 0};
 
-    /* What goes makes room for what comes: a target, a slot. */
+    /* Remove devices first, to free their target names and slots for new ones. */
     for (int removed = 1; removed >= 0; removed--) {
         for (unsigned i = 0; i < changes.n; i++) {
             struct live l = {.dom = a->dom, .c = &changes.v[i]};
@@ -151,7 +156,7 @@ static int read_next(struct action *a)
         rc = err_set(e, RC_REFUSED,
                      "the new domain XML that is waiting to be applied has the UUID of a different VM");
     }
-    /* C4, S8: what is attached now obeys them as what is started does. */
+    /* Hot-plugged disks must obey the same rules as disks at a start (C4, S8). */
     next.may_share = ocf_bool("shared_disks");
     rc = rc != RC_OK ? rc : domain_safe(&next, e);
     if (rc == RC_OK) {
