@@ -36,7 +36,7 @@ static bool has(const xmlNode *n, const char *attribute, const char *value)
     return same;
 }
 
-/* ---- several documents ---- */
+/* ---- splitting a text into XML documents ---- */
 
 static bool begins(const char *p, const char *end, const char *mark)
 {
@@ -71,7 +71,7 @@ unsigned adapt_documents(const char *text, size_t len, struct document all[ADAPT
         }
     }
     if (p != end && n > 0 && n <= ADAPT_DOCUMENTS_MAX) {
-        all[n - 1].end = len; /* its reader finds what is wrong there */
+        all[n - 1].end = len; /* the parser will report the error */
     }
     return n > 0 ? n : 1;
 }
@@ -98,7 +98,7 @@ void adapt_cache(struct domain *d, struct buf *said)
         }
         if (driver == NULL && (driver = xmlNewDocNode(d->tree, NULL, X("driver"), NULL)) != NULL) {
             (void)xmlSetProp(driver, X("name"), X("qemu"));
-            (void)xmlAddPrevSibling(k->node->children, driver); /* it has a source */
+            (void)xmlAddPrevSibling(k->node->children, driver); /* <source> exists, so there is a child */
         }
         (void)xmlSetProp(driver, X("cache"), X("none"));
         name_disk(k, name);
@@ -108,7 +108,8 @@ void adapt_cache(struct domain *d, struct buf *said)
     }
 }
 
-/* Without what changes nothing ('//', '/./'); false: not absolute, too long, a folder, or with '..'. */
+/* Normalises '//' and '/./' in a path. Returns false if the path is relative, too long, ends in '/' or
+ * contains '..'. */
 static bool clean_path(const char *path, char out[PATH_SIZE])
 {
     size_t len = 0, n;
@@ -132,7 +133,8 @@ static bool clean_path(const char *path, char out[PATH_SIZE])
     return len > 0;
 }
 
-/* The part of path that is below a folder, from its slash on; NULL: it is not below it. */
+/* Returns the rest of path after the directory, starting with a slash, or NULL if path is not inside the
+ * directory. */
 static const char *below(const char *path, const char *folder)
 {
     size_t len = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
@@ -156,7 +158,7 @@ const struct domain_volume *adapt_device(const char *path, const struct domain_v
 const struct domain_volume *adapt_served(const char *disk, const struct domain_volume *volume,
                                          unsigned volumes)
 {
-    /* GlusterFS has folders: one image would have many names. */
+    /* Reject non-canonical GlusterFS paths, which would give one image many names. */
     bool winds = strncmp(disk, "gluster:", 8) == 0 &&
                  (strstr(disk, "//") != NULL || strstr(disk, "/./") != NULL || strstr(disk, "/../") != NULL);
 
@@ -164,7 +166,7 @@ const struct domain_volume *adapt_served(const char *disk, const struct domain_v
         size_t len = strlen(volume[i].source);
 
         if (volume[i].devices && strncmp(disk, volume[i].source, len) == 0 && disk[len] == '/') {
-            return &volume[i]; /* also where an NBD export has no name */
+            return &volume[i]; /* also matches an unnamed NBD export */
         }
     }
     return NULL;
@@ -195,7 +197,8 @@ bool adapt_path(const char *path, const char *volume_dir, const struct domain_vo
            (size_t)snprintf(out, PATH_SIZE, "%s/%s%s", volume_dir, nearest->name, rest) < PATH_SIZE;
 }
 
-/* QEMU has another driver for them, and libvirt looks for other things. */
+/* Changes a block device's type from 'file' to 'block', because QEMU needs another driver for it and
+ * libvirt checks it differently. */
 static void adapt_type(const struct domain_disk *k, struct buf *said)
 {
     char name[PATH_SIZE], path[PATH_SIZE];
@@ -242,7 +245,7 @@ void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_v
     }
 }
 
-/* ---- the rest of a definition ---- */
+/* ---- reboot action and MAC addresses ---- */
 
 void adapt_reboot(struct domain *d, struct buf *said)
 {
@@ -286,7 +289,8 @@ static void put_mac(struct domain *d, xmlNode *nic, const char *address)
     (void)xmlSetProp(mac, X("address"), X(address));
 }
 
-/* libvirt would draw one at each start: the guest would see another card, and DHCP another host. */
+/* Otherwise libvirt would generate a new address at each start, and the guest and DHCP would see a
+ * different interface. */
 void adapt_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
                 struct buf *said)
 {
@@ -308,7 +312,7 @@ void adapt_macs(struct domain *d, const char *const *other, unsigned n, const ui
             adapt_say(said, "network card %u has no MAC address and will be assigned a permanent one", card);
             continue;
         }
-        do { /* of 2^24: a cluster has fewer cards */
+        do { /* terminates: a cluster has fewer than 2^24 interfaces */
             (void)snprintf(address, sizeof address, "52:54:00:%02x:%02x:%02x", next >> 16 & 0xff,
                            next >> 8 & 0xff, next & 0xff);
             next++;
@@ -321,7 +325,7 @@ void adapt_macs(struct domain *d, const char *const *other, unsigned n, const ui
 
 /* ---- the XML of a running domain ---- */
 
-/* An alias that libvirt gave; the owner's begin with "ua-". */
+/* Removes a device alias that libvirt generated. User-defined aliases begin with "ua-". */
 static void drop_alias(xmlNode *device)
 {
     xmlNode *alias = xml_child(device, "alias", true);
@@ -333,7 +337,8 @@ static void drop_alias(xmlNode *device)
     xmlFree(name);
 }
 
-/* Whether a security label was made at the start; what an owner gives is static, or has a base. */
+/* Returns true for a security label that libvirt generated at the start. A user's label is static, or has
+ * a <baselabel>. */
 static bool is_made_label(const xmlNode *n)
 {
     return n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, X("seclabel")) && has(n, "type", "dynamic") &&
@@ -354,8 +359,8 @@ static unsigned drop_labels(xmlNode *root)
     return dropped;
 }
 
-/* By what libvirt has chosen the firmware: with the file that it has found, it refuses to be told so again.
- */
+/* Removes the <firmware> element, the criteria by which libvirt chose the firmware. libvirt rejects them
+ * together with the file that it chose. Returns the number of elements removed. */
 static unsigned drop_choice(xmlNode *os)
 {
     xmlNode *choice =
@@ -367,7 +372,8 @@ static unsigned drop_choice(xmlNode *os)
     return choice != NULL;
 }
 
-/* libvirt finds what is below an image in that image, also after it has changed there. */
+/* Removes a disk's backing chain. libvirt reads the chain from the image, which stays correct if the chain
+ * changes. */
 static unsigned drop_chain(xmlNode *disk)
 {
     xmlNode *source = xml_child(disk, "source", true), *chain = xml_child(disk, "backingStore", true);
@@ -381,7 +387,7 @@ static unsigned drop_chain(xmlNode *disk)
     return chain != NULL;
 }
 
-/* The port of its network, and the host's side of the cable. */
+/* Removes an interface's network port ID, and the name of its tap device on the host. */
 static unsigned drop_port(xmlNode *nic)
 {
     xmlNode *source = xml_child(nic, "source", true), *target = xml_child(nic, "target", true);
@@ -419,7 +425,7 @@ void adapt_running(struct domain *d, struct buf *said)
     }
     (void)xmlUnsetProp(root, X("id"));
     dropped = drop_labels(root) + drop_choice(xml_child(root, "os", true));
-    if (has(cpu, "check", "full")) { /* libvirt's own word once it runs: exactly that host's processor */
+    if (has(cpu, "check", "full")) { /* set by libvirt at run time: demands that exact CPU */
         (void)xmlUnsetProp(cpu, X("check"));
         dropped++;
     }
@@ -433,7 +439,7 @@ void adapt_running(struct domain *d, struct buf *said)
     }
 }
 
-/* ---- media of a host ---- */
+/* ---- host-local media ---- */
 
 static bool has_own_disk(const struct domain *d)
 {

@@ -1,9 +1,10 @@
 /*
- * adapt.h - what has only one right answer is changed in a domain XML, and each change is said.
+ * adapt.h - makes the unambiguous corrections that a single-host domain XML needs in a cluster, and
+ * reports each one.
  *
- * People's domain XMLs were written for one host. Each function here makes one change in a domain's tree, and
- * appends a line about it to `said`; where there is nothing to change, it leaves both as they are. After a
- * change the caller has to call domain_renew(). What an owner has chosen is never changed.
+ * Each function makes one kind of change in the domain's tree, and appends a line about it to `said`. If
+ * there is nothing to change, it leaves both alone. After a change, the caller must call domain_renew().
+ * Explicit choices of the VM's owner are never changed.
  */
 #ifndef CLUSTERD_DOMAIN_ADAPT_H
 #define CLUSTERD_DOMAIN_ADAPT_H
@@ -14,34 +15,34 @@
 
 #define ADAPT_DOCUMENTS_MAX 8
 
-/* A volume of the cluster: each node sees the folder `source` as VOLUME_DIR/NAME. */
+/* A cluster volume. Each node sees the directory `source` as VOLUME_DIR/NAME. */
 struct domain_volume {
     const char *name, *source;
-    bool devices; /* block devices, or disks at a server: they keep their paths below the source */
+    bool devices; /* block devices or network disks, which keep their own paths */
 };
 
-/* What a VM gets that comes from a host outside of the cluster; all is borrowed. */
+/* The settings for a VM that arrives from an external host. All pointers are borrowed. */
 struct domain_arrival {
-    const char *folder; /* of its volume: VOLUME_DIR/NAME */
-    uint32_t chance;    /* stands in the names of its disks, which no file has had */
-    bool host_cache;    /* its owner accepts the cache mode that it has */
+    const char *folder; /* the target volume: VOLUME_DIR/NAME */
+    uint32_t chance;    /* a random number that makes the disks' file names unique */
+    bool host_cache;    /* the owner accepts the VM's current cache mode */
     const struct domain_network {
         const char *from, *to;
     } * network;
     unsigned networks;
-    /* Optional. The path on a cluster volume of an image that the source host shares, or NULL. */
+    /* Optional. Returns the cluster volume path of an image that the source host shares, or NULL. */
     const char *(*shared)(void *context, const struct domain_disk *image);
     void *context;
 };
 
-/* Where a document's element begins, and ends. */
+/* The offsets at which an XML document's root element begins and ends. */
 struct document {
     size_t begin, end;
 };
 
-/* The documents of a text, for `virt-install --print-xml` prints one for each phase of the installation.
- * Returns how many there are, of which all[] gets the first ADAPT_DOCUMENTS_MAX. 1 also where
- * there is none; where the text is malformed, the last one has the fault. */
+/* Splits a text into XML documents, because `virt-install --print-xml` prints one for each installation
+ * phase. Returns their number, at least 1, and stores the first ADAPT_DOCUMENTS_MAX in all[]. If the text
+ * is malformed, the last document contains the error. */
 unsigned adapt_documents(const char *text, size_t len, struct document all[ADAPT_DOCUMENTS_MAX]);
 
 #define ADAPT_NEW_PATH                                                                                       \
@@ -52,41 +53,44 @@ void adapt_say(struct buf *said, const char *fmt, ...) __attribute__((format(pri
 /* Removes white space around names, numbers and paths, which XML formatters add and libvirt does not ignore.
  */
 void adapt_blanks(struct domain *d, struct buf *said);
-/* Writes the path that a file has on its volume. Returns false if it is on none, or already has that path. */
+/* Converts a path to the form VOLUME_DIR/NAME/…. Returns false if the file is on no volume, or already has
+ * that path. */
 bool adapt_path(const char *path, const char *volume_dir, const struct domain_volume *volume,
                 unsigned volumes, char out[256]);
 /* Like adapt_paths(), for files other than disks: firmware, kernels, ROMs and shared directories. */
 void adapt_other_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
                        unsigned volumes, struct buf *said);
-/* A writable disk that names no cache mode gets 'none' (C4). */
+/* Sets cache='none' on each writable disk that has no cache mode (C4). */
 void adapt_cache(struct domain *d, struct buf *said);
-/* The volume of block devices that has this path; NULL: none. */
+/* Returns the volume of block devices that contains this path, or NULL. */
 const struct domain_volume *adapt_device(const char *path, const struct domain_volume *volume,
                                          unsigned volumes);
-/* The same for a disk of type network, by its text of net_disk.h. A file may have any name. */
+/* Returns the volume that contains a network disk, given in the format of net_disk.h, or NULL. Pass only
+ * network disks, because a file's name could look the same. */
 const struct domain_volume *adapt_served(const char *disk, const struct domain_volume *volume,
                                          unsigned volumes);
-/* An image that is below a volume's source gets its path on that volume; that of the nearest one, where a
- * source is below another. One with '..' in it stays, for a link before that leads elsewhere. A block device
- * that was given as a file is given as what it is. */
+/* Rewrites the path of each image under a volume's source directory to its path on that volume. With
+ * nested sources, the innermost volume wins. A path with '..' is left alone, because a symbolic link could
+ * change its meaning. A block device that was declared as a file gets type='block'. */
 void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
                  unsigned volumes, struct buf *said);
-/* Each disk that it writes gets a name on the volume, and each network the one that takes its place here. */
+/* Gives each writable disk of an arriving VM a path on the target volume, and maps its networks to the
+ * cluster's. */
 void adapt_arrival(struct domain *d, const char *name, const struct domain_arrival *in, struct buf *said);
 /* True if adapt_arrival() has left this disk in place. */
 bool adapt_is_shared(const struct domain *d, const char *target);
-/* A medium that lies on a host keeps no VM with a disk of its own from starting elsewhere: its drive is empty
- * there. */
+/* Marks host-local removable media as optional, so that the VM can start on other hosts with an empty
+ * drive. Does nothing if the VM has no writable disk. */
 void adapt_media(struct domain *d, const char *volume_dir, struct buf *said);
-/* The end at a reboot is for the installation alone: the VM restarts. */
+/* Changes on_reboot from 'destroy', which only an installation needs, to 'restart'. */
 void adapt_reboot(struct domain *d, struct buf *said);
-/* Each network card without a MAC address gets one that is in none of the n other domain XMLs. chance: where
- * to look for it first; NULL: it only says that they will get one. */
+/* Gives each network interface without a MAC address one that is in none of the n other domain XMLs.
+ * *chance is the random start of the search. If chance is NULL, only reports that addresses will be
+ * assigned. */
 void adapt_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
                 struct buf *said);
-/* Of the XML of a running domain (it has an id), what libvirt has put in at the start and what would bind the
- * next start to that host and moment goes. Where there is nothing of that, it says nothing, and may have
- * taken out of the tree what libvirt reads over anyway. */
+/* If the XML is from a running domain (it has an id), removes the runtime data that would tie the next
+ * start to that host and run. Data that libvirt ignores anyway may be removed without a report. */
 void adapt_running(struct domain *d, struct buf *said);
 
 #endif

@@ -9,7 +9,8 @@
 
 #define BLANKS " \t\r\n"
 
-/* The next element in document order. Skips <metadata> and other namespaces, which libvirt does not read. */
+/* Returns the next element in document order. Skips the contents of <metadata> and of other namespaces,
+ * which libvirt does not read. */
 static xmlNode *next_element(xmlNode *n)
 {
     xmlNode *next =
@@ -21,7 +22,7 @@ static xmlNode *next_element(xmlNode *n)
     return next;
 }
 
-/* names: separated and surrounded by spaces. */
+/* Returns true if name is in `names`, a list with a space before and after each name. */
 static bool is_listed(const xmlChar *name, const char *names)
 {
     char padded[32];
@@ -30,7 +31,8 @@ static bool is_listed(const xmlChar *name, const char *names)
            strstr(names, padded) != NULL;
 }
 
-/* attribute: NULL for the element's text. Returns NULL if the element has no such value. */
+/* Returns a copy of an attribute's value, or of the element's text if attribute is NULL. Returns NULL if
+ * there is no such value. */
 static xmlChar *get_value(xmlNode *n, const xmlChar *attribute)
 {
     if (n->ns != NULL) {

@@ -1,4 +1,7 @@
-/* admit.c - a VM's name, UUID, size and networks, as the cluster keeps them. */
+/*
+ * admit.c - checks and adapts a domain XML for the cluster, and extracts the VM's name, UUID, size and
+ * networks.
+ */
 #include "domain/admit_impl.h"
 
 #include <stdio.h>
@@ -19,9 +22,9 @@ int admit_refuse(struct err *err, int rc, const xmlNode *where, const char *msg)
     return err_set(err, rc, "line %ld of the domain XML: %s", xmlGetLineNo(where), msg);
 }
 
-/* ---- name and uuid ---- */
+/* ---- name and UUID ---- */
 
-/* Puts text into the element `name` of the root; where there is none it is made, behind the VM's name. */
+/* Sets the text of the root's child element `name`. Creates the element, after <name>, if it is missing. */
 static int put_element(struct domain *d, const char *name, const char *text)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree);
@@ -45,7 +48,7 @@ static int put_element(struct domain *d, const char *name, const char *text)
     return 0;
 }
 
-/* name: the one to have instead of the XML's, or NULL. */
+/* Validates and stores the VM's name. Unless `name` is NULL, it overrides the name in the XML. */
 static int take_name(struct domain_vm *vm, const char *name, struct err *err)
 {
     if (name == NULL && vm->domain.name[0] == '\0') {
@@ -97,7 +100,7 @@ static int take_uuid(struct domain_vm *vm, bool draft, struct err *err)
     return 0;
 }
 
-/* ---- memory and processors ---- */
+/* ---- memory and vCPUs ---- */
 
 static int take_memory(struct domain_vm *vm, struct err *err)
 {
@@ -160,7 +163,8 @@ static int take_network(struct domain_vm *vm, const struct domain_device *nic, s
     return 0;
 }
 
-/* Other interfaces name nothing of the host, or a device: domain_check_devices(). */
+/* Collects the VM's networks and bridges. Other interfaces either need nothing from the host, or use a
+ * host device, which domain_check_devices() checks. */
 static void take_networks(struct domain_vm *vm, struct errs *all)
 {
     for (size_t i = 0; i < vm->domain.n_devices; i++) {
@@ -173,7 +177,7 @@ static void take_networks(struct domain_vm *vm, struct errs *all)
     }
 }
 
-/* ---- the whole ---- */
+/* ---- parsing and admitting the domain ---- */
 
 static int check_kind(const struct domain *d, struct err *err)
 {
@@ -196,7 +200,7 @@ static int check_kind(const struct domain *d, struct err *err)
     return 0;
 }
 
-/* The text that is kept: the operator's own, unless something in it has changed. */
+/* Sets the XML text that the cluster stores: the operator's original text, unless something was changed. */
 static int keep_text(struct domain_vm *vm, const char *xml, size_t len, struct err *err)
 {
     struct domain *d = &vm->domain;
@@ -235,7 +239,8 @@ static int read_tree(struct domain *d, const char *xml, size_t len, struct err *
     return domain_read(d, tree, true) == 0 ? 0 : err_set(err, RC_NO_MEMORY, "out of memory");
 }
 
-/* One of several documents, with blanks for what stands before it: its lines keep their numbers. */
+/* Parses one of several documents. The text before it is replaced with spaces, so that errors have the
+ * right line numbers. */
 static int read_part(struct domain *d, const char *xml, size_t begin, size_t end, struct err *err)
 {
     char *text = malloc(end);
@@ -258,7 +263,8 @@ static bool is_of_other_vm(const struct domain *a, const struct domain *b)
     return a->name != NULL && b->name != NULL && strcmp(a->name, b->name) != 0;
 }
 
-/* Reads the one of n documents that is to be taken, all of which are of one VM; *at: where it stands. */
+/* Parses the document to admit, and stores its position in *at. If the text has several documents, all
+ * must describe the same VM. */
 static int read_one(struct domain_vm *vm, const char *xml, size_t len, const struct admission *in,
                     struct document *at, struct err *err)
 {
@@ -337,20 +343,20 @@ static void drop_root_prefix(struct domain *d, struct buf *said)
     }
 }
 
-/* What follows from the domain alone, and is the same each time. */
+/* Applies the adaptations that need no random numbers, and so give the same result each time. */
 static int adapt(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
     struct domain *d = &vm->domain;
     size_t seen = vm->adapted.len;
-    bool ran = firmware_disconnect(d); /* it is what libvirt has of a VM that the cluster runs */
+    bool ran = firmware_disconnect(d); /* true for the live XML of a cluster VM with a TPM */
     int rc = 0;
 
-    if (!in->as_level_6) { /* d already has the values without white space */
+    if (!in->as_level_6) { /* d's values are already trimmed */
         drop_root_prefix(d, &vm->adapted);
         adapt_blanks(d, &vm->adapted);
         mac_adapt(d, &vm->adapted);
     }
-    if (in->arrival != NULL) { /* its paths are another host's, whatever they are called */
+    if (in->arrival != NULL) { /* all its paths belong to the source host */
         adapt_arrival(d, in->name != NULL ? in->name : d->name, in->arrival, &vm->adapted);
         rc = domain_renew(d);
     } else {
@@ -367,7 +373,7 @@ static int adapt(struct domain_vm *vm, const struct admission *in, struct err *e
     if (!in->first && !in->has_old_nodes) {
         adapt_media(d, in->volume_dir, &vm->adapted);
     }
-    if (!in->first) { /* an installation needs its medium, and ends at the guest's reboot */
+    if (!in->first) { /* an installation needs its medium, and must stop at the reboot */
         adapt_reboot(d, &vm->adapted);
     }
     rc = ran ? domain_renew(d) : refresh(vm, &seen);
@@ -387,7 +393,8 @@ static bool has_devices(const struct admission *in, const struct domain *d)
     return false;
 }
 
-/* Where its disks are no files another volume has to keep those that it has. */
+/* Chooses the firmware directory for a VM with block devices or network disks: on the first volume that
+ * holds files. Returns false if there is none. */
 static bool first_folder(const struct admission *in, const struct domain_vm *vm, char out[FIRMWARE_PATH_SIZE])
 {
     char volume[FIRMWARE_PATH_SIZE];
@@ -402,7 +409,7 @@ static bool first_folder(const struct admission *in, const struct domain_vm *vm,
     return false;
 }
 
-/* Once it is known who the VM is. */
+/* Assigns the location of the UEFI variables and TPM state. Needs the VM's name and UUID. */
 static int place_firmware(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
     size_t before = vm->adapted.len;
@@ -420,7 +427,8 @@ static int place_firmware(struct domain_vm *vm, const struct admission *in, stru
                : err_set(err, RC_NO_MEMORY, "out of memory");
 }
 
-/* Of a domain that is taken: the images below its disks have been looked at. */
+/* Removes runtime data and assigns MAC addresses. Runs only after all checks have passed, because they
+ * need the backing chains. */
 static int settle(struct domain_vm *vm, const struct admission *in, struct errs *all)
 {
     size_t before = vm->adapted.len;

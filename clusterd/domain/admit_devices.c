@@ -1,4 +1,4 @@
-/* admit_devices.c - devices that belong to one host. */
+/* admit_devices.c - refuses devices that are unsafe when a VM moves to another host. */
 #include "domain/admit_impl.h"
 
 #include <string.h>
@@ -7,8 +7,9 @@
 #include "domain/mac.h"
 #include "domain/xml_read.h"
 
-/* Guests seal their disks' keys in a TPM. libvirt deletes an emulated one with the domain, which here ends
- * with each stop; one that has a place on a volume stays, and so does one that libvirt is told to keep. */
+/* Checks that the TPM state survives, because guests seal their disk keys in it. libvirt deletes an
+ * emulated TPM's state whenever a transient domain stops, unless the state is on a volume or marked as
+ * persistent. */
 static int check_tpm(const struct domain_device *tpm, bool refused, struct err *err)
 {
     if (strcmp(tpm->type, "emulator") != 0) {
@@ -37,8 +38,9 @@ static int check_tpm(const struct domain_device *tpm, bool refused, struct err *
     return 0;
 }
 
-/* A PCI address is another device on each host: its disk controller, or corosync's network card. Of a USB
- * device, which virt-manager writes as managed, too, libvirt takes nothing from the host. */
+/* Refuses managed PCI passthrough. On another host, the same address may be the disk controller or
+ * corosync's network card. Managed USB devices, which virt-manager creates, are allowed, because libvirt
+ * detaches nothing from the host for them. */
 static int check_managed(const struct domain_device *dev, struct err *err)
 {
     if (strcmp(dev->managed, "yes") != 0 ||
@@ -53,9 +55,10 @@ static int check_managed(const struct domain_device *dev, struct err *err)
     return RC_REFUSED;
 }
 
-/* Devices whose name is another one's on each host, or whose content would be lost. */
+/* Unsupported devices: their address means a different device on each host, or their contents would be
+ * lost. */
 static const struct {
-    const char *device, *attribute, *value; /* <hostdev type='scsi'> */
+    const char *device, *attribute, *value; /* for example <hostdev type='scsi'> */
     const char *msg, *hint;
 } unfit[] = {
     {"hostdev", "type", "scsi",
@@ -82,7 +85,7 @@ static int check_unfit(const xmlNode *n, struct err *err)
         xmlChar *protocol =
             hit ? xmlGetNoNsProp(xml_child(n, "source", false), (const xmlChar *)"protocol") : NULL;
 
-        hit = hit && protocol == NULL; /* iSCSI leads to the same disk everywhere */
+        hit = hit && protocol == NULL; /* an iSCSI address is the same disk on all hosts */
         xmlFree(value);
         xmlFree(protocol);
         if (hit) {

@@ -1,4 +1,4 @@
-/* admit_disks.c - a VM's disks: on shared volumes, and past the host's page cache. */
+/* admit_disks.c - checks that a VM's disks are on shared volumes and bypass the host's page cache. */
 #include "domain/admit_impl.h"
 
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
 
-/* The volume's name when path is a clean path below volume_dir/NAME/, else false. */
+/* Gets the volume's name from a canonical path under volume_dir/NAME/. Returns false for any other path. */
 static bool volume_of(const char *path, const char *volume_dir, char name[NAME_SIZE])
 {
     size_t dir = strlen(volume_dir), len;
@@ -24,7 +24,7 @@ static bool volume_of(const char *path, const char *volume_dir, char name[NAME_S
     }
     memcpy(name, path, len);
     name[len] = '\0';
-    while (path[len] != '\0') { /* at a slash */
+    while (path[len] != '\0') { /* path[len] is a slash */
         const char *part = path + len + 1;
         size_t n = strcspn(part, "/");
 
@@ -41,7 +41,7 @@ static bool is_device(const struct admission *in, const char *path)
     return adapt_device(path, in->volume, in->volumes) != NULL;
 }
 
-/* The cluster keeps its path. */
+/* Adds the path to the VM's list of disks. */
 static int keep_path(struct domain_vm *vm, const xmlNode *where, const char *path, bool writable,
                      struct err *err)
 {
@@ -63,8 +63,8 @@ static int keep_path(struct domain_vm *vm, const xmlNode *where, const char *pat
     return 0;
 }
 
-/* The length of the directory to suggest as a volume's source; 0 if there is none. A directory that is named
- * after the VM is skipped, because the volume should also hold other VMs. */
+/* Returns the length of the directory to suggest as a volume's source, or 0 if there is none. A directory
+ * that is named after the VM is skipped, because the volume should also hold other VMs. */
 static int source_length(const char *path, const char *vm, const char *volume_dir)
 {
     const char *end = strrchr(path, '/');
@@ -80,7 +80,8 @@ static int source_length(const char *path, const char *vm, const char *volume_di
     return (int)len;
 }
 
-/* what names the image in a refusal: "disk". */
+/* Checks that the path is on a volume, and adds it. `what` describes the file in an error, for example
+ * "disk". */
 static int add_path(struct domain_vm *vm, const struct admission *in, const xmlNode *where, const char *what,
                     const char *path, bool writable, struct err *err)
 {
@@ -112,7 +113,7 @@ static int add_path(struct domain_vm *vm, const struct admission *in, const xmlN
     return keep_path(vm, where, path, writable, err);
 }
 
-/* One of the servers that it names is each host's own (D1). */
+/* Returns true if the disk names a server, such as localhost, that is a different one on each host (D1). */
 static bool has_local_server(const struct domain_disk *k)
 {
     bool local = false;
@@ -129,8 +130,8 @@ static bool has_local_server(const struct domain_disk *k)
     return local;
 }
 
-/* A disk at a server, which is on a volume only under the name that all hosts have for the server. One
- * message with both ways out. */
+/* Adds a network disk. It must belong to a volume, under a server name that is valid on all hosts. The
+ * error offers both remedies: add a volume, or convert the disk. */
 static int add_served(struct domain_vm *vm, const struct admission *in, const struct domain_disk *k,
                       struct err *err)
 {
@@ -163,7 +164,8 @@ static int add_served(struct domain_vm *vm, const struct admission *in, const st
     return RC_REFUSED;
 }
 
-/* S8: without QEMU's lock, only an image without metadata or caches stays intact. */
+/* Checks a <shareable/> disk. Without QEMU's image lock, only an image without metadata or caches stays
+ * intact (S8). */
 static int check_lock(const struct domain_disk *k, const char *path, struct err *err)
 {
     if (!k->shareable || domain_can_share(k)) {
@@ -181,9 +183,9 @@ static int check_lock(const struct domain_disk *k, const char *path, struct err 
 }
 
 /*
- * C4: a VM has ended when its writes are on the volume. In the page cache of a host that dies they are not,
- * and with a file shared by two hosts that cache is stale after a live migration. An owner may accept what
- * follows from it, except where the guest could not even order its writes.
+ * Checks the disk's cache mode. A VM counts as stopped only when its writes are on the volume (C4). Cached
+ * writes are lost in a host crash, and a live migration leaves a stale cache. The owner may accept these
+ * risks, except with mode 'unsafe', which ignores the guest's flushes.
  */
 static int check_cache(const struct domain_disk *k, bool accepted, const char *path, struct err *err)
 {
@@ -208,7 +210,8 @@ static int check_cache(const struct domain_disk *k, bool accepted, const char *p
     return RC_REFUSED;
 }
 
-/* However it is written: without a <source>, or with one that has only an index or a startupPolicy. */
+/* Returns true for a CD-ROM or floppy drive without a medium: it has no <source>, or one with only an
+ * index or a startupPolicy. */
 static bool is_empty_drive(const struct domain_disk *k)
 {
     return (strcmp(k->device, "cdrom") == 0 || strcmp(k->device, "floppy") == 0) && k->source[0] == '\0' &&
@@ -216,7 +219,8 @@ static bool is_empty_drive(const struct domain_disk *k)
             k->source_node->properties == NULL);
 }
 
-/* What is only read may lie on a host: it ties the VM to hosts that have it (needs.h). */
+/* Returns true for a read-only image on the host itself. That is allowed, but restricts the VM to hosts
+ * that have the image (needs.h). */
 static bool is_hosts(const struct admission *in, const struct domain_disk *k, const char *path)
 {
     size_t n = strlen(in->volume_dir);
@@ -225,7 +229,8 @@ static bool is_hosts(const struct admission *in, const struct domain_disk *k, co
            (strncmp(path, in->volume_dir, n) != 0 || path[n] != '/');
 }
 
-/* One message with both ways out. /dev/sdb is another disk on each host. */
+/* Refuses a block device that is on no volume, and offers both remedies. Suggests /dev/disk/by-id, because
+ * a name like /dev/sdb is a different disk on each host. */
 static int refuse_block(const struct domain_disk *k, const char *volume_dir, const char *path,
                         struct err *err)
 {
@@ -298,7 +303,7 @@ static void take_disk(struct domain_vm *vm, const struct admission *in, const st
     }
 }
 
-/* An image below a disk's own, where the XML spells the chain out. */
+/* Checks and adds a backing file that the XML names explicitly. */
 static int take_backing(struct domain_vm *vm, const struct admission *in, const struct domain_disk *k,
                         struct err *err)
 {
@@ -314,7 +319,8 @@ static int take_backing(struct domain_vm *vm, const struct admission *in, const 
     return is_hosts(in, k, path) ? 0 : add_path(vm, in, k->node, "backing file", path, false, err);
 }
 
-/* UEFI keeps its variables in a file that the guest writes: it has to go where the VM goes. */
+/* Checks that the UEFI variables file is on a volume. The guest writes to that file, so it must follow the
+ * VM. */
 static int take_nvram(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
     const struct domain *d = &vm->domain;
@@ -340,7 +346,7 @@ void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *
     const struct domain_device *tpm = firmware_tpm(&vm->domain);
     struct err firmware[2] = {ERR_INIT, ERR_INIT};
     unsigned causes = all->n;
-    bool empty = false; /* the drive that is at hand */
+    bool empty = false; /* the current disk is an empty drive */
 
     (void)take_nvram(vm, in, &firmware[0]);
     if (tpm != NULL && tpm->source[0] != '\0') {

@@ -1,4 +1,4 @@
-/* agent.c - what the agents ask of a domain. */
+/* agent.c - parsing and safety checks of domain XML, as the agents need them. */
 #include "domain/domain.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* arrival.c - the definition that a VM gets here when it comes from a host outside of the cluster. */
+/* arrival.c - adapts the definition of a VM that arrives from an external host. */
 #include "domain/adapt.h"
 
 #include <stdio.h>
@@ -11,7 +11,7 @@
 
 #define X(text)   ((const xmlChar *)(text))
 #define PATH_SIZE 256
-#define NOTE_URI  "https://clusterd.invalid/xml/import/1" /* a name, not an address */
+#define NOTE_URI  "https://clusterd.invalid/xml/import/1" /* an XML namespace, never fetched */
 
 static void say(struct buf *said, const char *what, const char *from, const char *to)
 {
@@ -33,7 +33,8 @@ static void drop_child(xmlNode *n, const char *name)
     }
 }
 
-/* C4: the host's page cache was that host's own affair; here the writes have to outlive the node. */
+/* Sets the disk's format and, unless keep_cache is set, a cache mode that bypasses the page cache. In the
+ * cluster, writes must survive the loss of a node (C4). */
 static void set_driver(struct domain *d, const struct domain_disk *k, const char *format, bool keep_cache)
 {
     xmlNode *driver = xml_child(k->node, "driver", true);
@@ -59,7 +60,7 @@ static void place_disk(struct domain *d, const struct domain_disk *k, const char
 
     if (snprintf(path, sizeof path, "%s/%s/%s-%08x.%s", in->folder, name, k->target, in->chance, format) >=
         (int)sizeof path) {
-        return; /* it stays on no volume, and is refused for that */
+        return; /* the old path stays and is refused later */
     }
     say(said, "the VM's disk", k->source, path);
     source = xmlNewDocNode(d->tree, NULL, X("source"), NULL);
@@ -69,14 +70,15 @@ static void place_disk(struct domain *d, const struct domain_disk *k, const char
     (void)xmlSetProp(source, X("file"), X(path));
     (void)xmlSetProp(k->node, X("type"), X("file"));
     set_driver(d, k, format, in->host_cache);
-    drop_child(k->node, "backingStore"); /* the copy has all of it */
+    drop_child(k->node, "backingStore"); /* the copy includes the backing files */
     drop_child(k->node, "mirror");
     xmlFreeNode(xmlReplaceNode(k->source_node, source));
 }
 
 /* ---- disks that are on a cluster volume already ---- */
 
-/* The definition's <metadata> tells the agent which images it must neither create nor delete. */
+/* Finds our element in the definition's <metadata>. It tells the agent which images it must neither create
+ * nor delete. */
 static xmlNode *find_note(const struct domain *d)
 {
     xmlNode *n = xml_child(xmlDocGetRootElement(d->tree), "metadata", true);
@@ -119,7 +121,8 @@ bool adapt_is_shared(const struct domain *d, const char *target)
     return false;
 }
 
-/* False: the disk or one of its backing files is not shared, so the disk is copied. */
+/* Points a disk at its shared files on a cluster volume. Returns false if the disk or one of its backing
+ * files is not shared, so that the disk must be copied. */
 static bool keep_disk(struct domain *d, const struct domain_disk *top, const struct domain_arrival *in,
                       struct buf *said)
 {
@@ -146,7 +149,7 @@ static bool keep_disk(struct domain *d, const struct domain_disk *top, const str
     return true;
 }
 
-/* What the operator has said of a network; NULL: it keeps its name. */
+/* Returns the cluster network that the operator has mapped this network to, or NULL if the name stays. */
 static const char *mapped(const struct domain_arrival *in, const char *name)
 {
     for (unsigned i = 0; i < in->networks; i++) {
@@ -175,7 +178,7 @@ void adapt_arrival(struct domain *d, const char *name, const struct domain_arriv
     if (earlier != NULL) {
         xml_drop(earlier);
     }
-    for (size_t i = d->n_disks; i-- > 0;) { /* those below a disk go with its chain */
+    for (size_t i = d->n_disks; i-- > 0;) { /* backwards, because a disk's backing entries may be freed */
         const struct domain_disk *k = &d->disks[i];
 
         if (k->below == 0 && k->writable && k->source_node != NULL && !keep_disk(d, k, in, said)) {

@@ -16,14 +16,14 @@
 #define BLANKS   " \t\r\n"
 #define KEY_SIZE 128
 
-/* ---- whether two elements mean the same ---- */
+/* ---- comparing elements ---- */
 
 static bool is_named(const xmlNode *n, const char *name)
 {
     return xmlStrEqual(n->name, X(name));
 }
 
-/* The element at n or behind it. */
+/* Returns n if it is an element, or else its next sibling element, or NULL. */
 static xmlNode *element(xmlNode *n)
 {
     while (n != NULL && n->type != XML_ELEMENT_NODE) {
@@ -51,7 +51,7 @@ static bool same_text(const xmlNode *a, const xmlNode *b)
     return same;
 }
 
-/* Each attribute of a is one of b, with that value. */
+/* Returns true if b has every attribute of a, with the same value. */
 static bool has_attributes(const xmlNode *a, const xmlNode *b)
 {
     bool same = true;
@@ -67,13 +67,15 @@ static bool has_attributes(const xmlNode *a, const xmlNode *b)
     return same;
 }
 
-/* Where libvirt has put a device, and what it calls it: one who leaves that out means the same device. */
+/* Returns true for <address> and <alias>, which libvirt fills in. A definition that omits them still means
+ * the same device. */
 static bool is_filled_in(const xmlNode *n)
 {
     return is_named(n, "address") || is_named(n, "alias");
 }
 
-/* The pairs of elements that a and b have, one after the other; false: they have no more. */
+/* Advances *a and *b to the next pair of elements to compare, skipping filled-in elements that only one
+ * side has. Returns false when both sides are exhausted. */
 static bool next_pair(xmlNode **a, xmlNode **b)
 {
     *a = element(*a);
@@ -109,7 +111,7 @@ static bool same_element(const xmlNode *a, const xmlNode *b, unsigned depth)
     return true;
 }
 
-/* ---- which element is which ---- */
+/* ---- matching the elements of two definitions ---- */
 
 static void take(const xmlNode *n, const char *child, const char *attribute, char key[KEY_SIZE])
 {
@@ -121,7 +123,8 @@ static void take(const xmlNode *n, const char *child, const char *attribute, cha
     xmlFree(text);
 }
 
-/* A disk's target, a network card's address; "": only its place among its like tells it apart. */
+/* Gets the key that identifies a device: a disk's target, or an interface's MAC address. With the key "",
+ * elements are matched only by position. */
 static void key_of(const xmlNode *n, char key[KEY_SIZE])
 {
     key[0] = '\0';
@@ -132,7 +135,7 @@ static void key_of(const xmlNode *n, char key[KEY_SIZE])
     }
 }
 
-/* The how-manieth of its name and key it is. */
+/* Returns the number of earlier siblings with the same element name and key. */
 static unsigned place_of(const xmlNode *n, const char *key)
 {
     char other[KEY_SIZE];
@@ -147,7 +150,7 @@ static unsigned place_of(const xmlNode *n, const char *key)
     return place;
 }
 
-/* What stands for n among those children; NULL: nothing does. */
+/* Returns the child of `parent` that corresponds to n, or NULL. */
 static xmlNode *twin(const xmlNode *n, const xmlNode *parent)
 {
     char key[KEY_SIZE], other[KEY_SIZE];
@@ -195,7 +198,7 @@ static void compare_size(const struct domain_size *was, const struct domain_size
         add(all, CHANGE_MEMORY_MAX, NULL, NULL, "%smemory %" PRIu64 " -> %" PRIu64 " MiB",
             is->current_mib <= was->memory_mib ? "maximum " : "", was->memory_mib, is->memory_mib);
     }
-    /* More than it may have yet comes with the new maximum. */
+    /* A size above the old maximum is reported as part of the maximum's change. */
     if (was->current_mib != is->current_mib && is->current_mib <= was->memory_mib) {
         add(all, CHANGE_MEMORY, NULL, NULL, "memory %" PRIu64 " -> %" PRIu64 " MiB", was->current_mib,
             is->current_mib);
@@ -219,7 +222,7 @@ static bool is_drive(const xmlNode *disk)
     return drive;
 }
 
-/* was and is: not both NULL. */
+/* Records that an element was added, removed or changed. At most one of `was` and `is` is NULL. */
 static void say(struct domain_changes *all, xmlNode *was, xmlNode *is)
 {
     const xmlNode *n = is ? is : was;
@@ -248,7 +251,8 @@ static void say(struct domain_changes *all, xmlNode *was, xmlNode *is)
     }
 }
 
-/* Sizes have their own changes, and a VM keeps its name and UUID. */
+/* Returns true for children of the root that compare() skips: sizes and devices are compared separately,
+ * and the name and UUID never change. */
 static bool is_apart(const xmlNode *n, bool resized)
 {
     static const char *const names[] = {"name",      "uuid", "memory", "currentMemory",
@@ -262,7 +266,7 @@ static bool is_apart(const xmlNode *n, bool resized)
     return resized && is_named(n, "cpu");
 }
 
-/* The children of two elements: of the root, or of <devices>. */
+/* Compares the children of two root elements, or of two <devices> elements. */
 static void compare(xmlNode *was, xmlNode *is, bool root, bool resized, struct domain_changes *all)
 {
     for (xmlNode *n = was ? element(was->children) : NULL; n != NULL; n = element(n->next)) {
@@ -287,7 +291,7 @@ void domain_compare(const struct domain *was, const struct domain *is, struct do
     all->n = all->more = 0;
     compare_size(&x, &y, all);
     compare(xml_child(a, "devices", true), xml_child(b, "devices", true), false, false, all);
-    /* <cpu> has a topology and NUMA cells, which follow the sizes. */
+    /* After a resize, ignore <cpu>, because its topology and NUMA cells change with the sizes. */
     compare(a, b, true, x.cpus != y.cpus || x.memory_mib != y.memory_mib, all);
 }
 
@@ -296,11 +300,12 @@ bool domain_has_device(const struct domain *d, const xmlNode *device, bool sourc
     const xmlNode *n = twin(device, xml_child(xmlDocGetRootElement(d->tree), "devices", true));
     const xmlNode *a = xml_child(device, "source", true), *b = xml_child(n, "source", true);
 
-    /* libvirt adds to the running one's, such as a number. */
+    /* libvirt adds attributes, such as an index, to a running VM's <source>, so compare in one direction
+     * only. */
     return n != NULL && (!source || (a == NULL ? b == NULL : b != NULL && has_attributes(a, b)));
 }
 
-/* ---- lists ---- */
+/* ---- change lists as text ---- */
 
 void change_list_add(struct change_list *list, const char *text, const char *why)
 {
@@ -310,7 +315,7 @@ void change_list_add(struct change_list *list, const char *text, const char *why
                      *why ? " (" : "", CHANGE_LIST_SIZE, why, *why ? ")" : "");
 
     for (char *at = one + (len > 0 ? 2 : 0); (at = strpbrk(at, ";\n")) != NULL;) {
-        *at = ','; /* there the next change would begin */
+        *at = ','; /* ';' separates the changes */
     }
     if (list->more > 0 || n < 0 || len + (size_t)n >= sizeof list->text - sizeof "; 1000 more") {
         list->more++;

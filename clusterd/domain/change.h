@@ -1,6 +1,4 @@
-/*
- * change.h - what differs between two definitions of one VM, change by change.
- */
+/* change.h - lists the differences between two definitions of one VM. */
 #ifndef CLUSTERD_DOMAIN_CHANGE_H
 #define CLUSTERD_DOMAIN_CHANGE_H
 
@@ -8,48 +6,49 @@
 
 #define CHANGE_TEXT_SIZE 200
 #define CHANGES_MAX      128
-#define CHANGE_LIST_SIZE 380 /* the cluster's state keeps one of each VM */
+#define CHANGE_LIST_SIZE 380 /* the cluster state stores one list per VM */
 
 enum change_part {
-    CHANGE_MEMORY,     /* what the guest has now, up to its most */
-    CHANGE_MEMORY_MAX, /* the most that it may have */
+    CHANGE_MEMORY,     /* the current memory size */
+    CHANGE_MEMORY_MAX, /* the maximum memory size */
     CHANGE_CPUS,
     CHANGE_CPUS_MAX,
     CHANGE_DISK,
-    CHANGE_MEDIUM, /* of a drive that both have */
-    CHANGE_CARD,   /* a network card */
-    CHANGE_REST    /* other devices, and what is no device */
+    CHANGE_MEDIUM, /* the medium in a drive that both definitions have */
+    CHANGE_CARD,   /* a network interface */
+    CHANGE_REST    /* any other device or setting */
 };
 
 struct domain_change {
     enum change_part part;
-    struct _xmlNode *was, *is;   /* borrowed from the two definitions; NULL: it is new, or is gone */
-    char text[CHANGE_TEXT_SIZE]; /* "disk vdb added", for people */
+    struct _xmlNode *was, *is;   /* borrowed old and new element; NULL if added or removed */
+    char text[CHANGE_TEXT_SIZE]; /* for messages, such as "disk vdb added" */
 };
 
 struct domain_changes {
     struct domain_change v[CHANGES_MAX];
     unsigned n;
-    unsigned more; /* for which there was no room */
+    unsigned more; /* number of changes that did not fit in v */
 };
 
-/* "memory 1024 -> 4096 MiB; disk vdb removed (its guest does not let go of it); 3 more" */
+/* Changes as one text, such as "memory 1024 -> 4096 MiB; disk vdb removed (REASON); 3 more". */
 struct change_list {
     char text[CHANGE_LIST_SIZE];
     unsigned more;
 };
 
-/* Fills all with what leads from one to the other; how they are written does not matter. */
+/* Fills `all` with the changes that lead from `was` to `is`. Differences in formatting are ignored. */
 void domain_compare(const struct domain *was, const struct domain *is, struct domain_changes *all);
-/* d has that device of another definition of the VM: a disk by its target, a network card by its address.
- * source: with the same source as well. */
+/* Returns true if d has the device, an element from another definition of the VM. Disks are matched by
+ * target, and interfaces by MAC address. With `source`, the device's source must match too. */
 bool domain_has_device(const struct domain *d, const struct _xmlNode *device, bool source);
 
-/* Appends a change; why: what has to be said of it, may be empty. Zeros are an empty list. */
+/* Appends a change, with the remark `why`, which may be empty. A zeroed struct is an empty list. */
 void change_list_add(struct change_list *list, const char *text, const char *why);
-/* When all have been added. */
+/* Finishes the list by appending the number of omitted changes, including `more` others. */
 void change_list_end(struct change_list *list, unsigned more);
-/* Whether the text of such a list has a change (NULL: no list), with what is said of it in why. */
+/* Returns true if `list`, the text of a change list or NULL, contains the change `text`. Copies that
+ * change's remark to `why`. */
 bool change_is_listed(const char *list, const char *text, char why[CHANGE_LIST_SIZE]);
 
 #endif

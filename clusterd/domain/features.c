@@ -63,7 +63,8 @@ static bool is_emulator_link(const char *path)
     return false;
 }
 
-/* libvirt's capabilities say nothing about a wrapper script or a locally built QEMU. */
+/* Returns true if the domain uses the distribution's QEMU. libvirt's capabilities do not describe a
+ * wrapper script or a locally built QEMU. */
 static bool has_packaged_emulator(const struct domain *d)
 {
     static const char packaged[] = "/usr/bin/qemu-system-";
@@ -125,7 +126,8 @@ static bool read_set(const char *text, struct set *set)
     return text[-1] == '\0';
 }
 
-/* Whether the host's set lacks all of the wanted numbers, or any of them. libvirt reports a malformed set. */
+/* Returns true if the host's set lacks any of the wanted numbers or, with `all`, all of them. A malformed
+ * set is left for libvirt to report. */
 static bool set_lacks(const char *offers, const char *key, const char *wanted, bool all)
 {
     struct set want, have;
@@ -144,7 +146,7 @@ static bool set_lacks(const char *offers, const char *key, const char *wanted, b
 
 /* ---- the features ---- */
 
-/* One place in a domain that asks for a feature. */
+/* An XML node of a domain that requests a feature. */
 struct request {
     const struct domain *d;
     const char *offers;
@@ -184,7 +186,8 @@ static bool lacks_machine(struct request *r)
     return offers_list_machines_of(r->offers, r->d) && !offers_have(r->offers, "machine", r->value);
 }
 
-/* An affinity needs one CPU that is online. A cgroup also refuses numbers that the host can never have. */
+/* CPU affinity needs at least one online CPU. A cgroup also refuses any CPU number that the host can never
+ * have. */
 static bool lacks_cpus(struct request *r)
 {
     return set_lacks(r->offers, "cpus", r->value, true) || set_lacks(r->offers, "cpuset", r->value, false);
@@ -195,7 +198,7 @@ static bool lacks_numa(struct request *r)
     return set_lacks(r->offers, "numa", r->value, false);
 }
 
-/* 0: the element names no valid size. */
+/* Returns the size of a <page> element in KiB, or 0 if it has no valid size. */
 static uint64_t page_kib(const xmlNode *page)
 {
     AUTO_XML_TEXT xmlChar *size = xmlGetNoNsProp(page, X("size"));
@@ -207,7 +210,8 @@ static uint64_t page_kib(const xmlNode *page)
                : 0;
 }
 
-/* A memory device can have a page size of its own, and virtio-mem takes pages only as the guest asks. */
+/* Returns true if this element covers all of the VM's memory. That is not so with a memory device, which
+ * can have its own page size; virtio-mem also takes pages only on demand. */
 static bool backs_all_memory(const struct request *r)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(r->d->tree), "devices", true);
@@ -217,15 +221,14 @@ static bool backs_all_memory(const struct request *r)
             (xmlHasProp(r->node, X("nodeset")) == NULL && xmlChildElementCount(r->node->parent) == 1));
 }
 
-/* The pool's size counts, not its free pages: they change with every start and stop. */
+/* Compares with the pool's total size, because the number of free pages changes with every start and stop. */
 static bool lacks_hugepages(struct request *r)
 {
     uint64_t kib = page_kib(r->node), mib = domain_size(r->d).memory_mib, pool_kib = 0;
     bool all_memory = backs_all_memory(r);
     char offered[OFFER_SIZE], amount[32] = "", of_size[32] = "";
 
-    if (kib != 0 &&
-        kib <= BASE_PAGE_KIB_MAX) { /* to libvirt, the host's base page size means no huge pages */
+    if (kib != 0 && kib <= BASE_PAGE_KIB_MAX) { /* libvirt treats the base page size as no huge pages */
         return false;
     }
     for (const char *at = r->offers; offers_next(&at, "hugepages", offered);) {
@@ -272,11 +275,11 @@ static bool lacks_tsc_frequency(struct request *r)
 }
 
 static const struct row {
-    const char *path; /* XPath of what asks for the feature */
+    const char *path; /* XPath of the nodes that request the feature */
     bool (*lacks)(struct request *r);
-    const char *what; /* followed by the value in quotes; NULL: the value says it all */
+    const char *what; /* label before the quoted value; NULL: the value alone */
     const char *advice;
-    const char *setting; /* for `vm set`; NULL: the remedy is `vm edit` */
+    const char *setting; /* argument for `vm set`; NULL: the remedy is `vm edit` */
 } rows[FEATURES] = {
     [FEATURE_ARCH] =
         {"/domain/os/type/@arch", lacks_arch, "architecture",

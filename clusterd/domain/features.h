@@ -41,20 +41,20 @@ enum feature {
 
 struct missing_feature {
     char what[128];   /* "machine type 'pc-q35-10.0'" */
-    char remedy[224]; /* complete advice, with the VM's name */
+    char remedy[224]; /* full advice, including the VM's name */
 };
 
-/* Whether the domain needs this feature and the host is known not to offer it. Fills out if so. */
+/* Returns true, and fills out, if the domain needs this feature and the host is known not to offer it. */
 bool feature_is_missing(const struct domain *d, enum feature f, const char *offers,
                         struct missing_feature *out);
-/* Writes the first missing feature and its remedy to why. False: nothing is missing. */
+/* Writes the first missing feature and its remedy to why. Returns false if nothing is missing. */
 bool features_missing(const struct domain *d, const char *offers, char *why, size_t size);
 
-/* Whether the host's list of machine types is that of the QEMU that would run the domain. */
+/* Returns true if the host's list of machine types applies to the QEMU that would run the domain. */
 bool offers_list_machines_of(const char *offers, const struct domain *d);
-/* value: NULL for any. */
+/* Returns true if the offers contain key=value. A NULL value matches any value. */
 bool offers_have(const char *offers, const char *key, const char *value);
-/* Copies the next value of the key, and advances *at. False: there are no more. */
+/* Copies the key's next value, and advances *at. Returns false if there are no more values. */
 bool offers_next(const char **at, const char *key, char value[OFFER_SIZE]);
 
 #endif

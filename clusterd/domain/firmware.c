@@ -9,13 +9,13 @@
 #include "domain/xml_read.h"
 
 #define X(text)    ((const xmlChar *)(text))
-#define NOTE_URI   "https://clusterd.invalid/xml/firmware/1" /* a name, not an address */
+#define NOTE_URI   "https://clusterd.invalid/xml/firmware/1" /* an XML namespace, never fetched */
 #define NOTE       "firmware"
 #define NVRAM_DIR  "/var/lib/libvirt/qemu/nvram/"
 #define SWTPM_DIR  "/var/lib/libvirt/swtpm"
 #define UUID_CHARS 36
 
-/* ---- what a definition has ---- */
+/* ---- reading a definition ---- */
 
 bool firmware_has_variables(const struct domain *d)
 {
@@ -39,7 +39,7 @@ const struct domain_device *firmware_tpm(const struct domain *d)
     return NULL;
 }
 
-/* As libvirt 9.0 chooses where the domain does not say it. */
+/* Without an explicit version, applies the same default as libvirt 9.0. */
 bool firmware_is_tpm2(const struct domain_device *tpm)
 {
     xmlNode *backend = xml_child(tpm->node, "backend", true);
@@ -64,7 +64,7 @@ bool firmware_folder(const char *path, char out[FIRMWARE_PATH_SIZE])
            snprintf(out, FIRMWARE_PATH_SIZE, "%.*s", (int)(end - path), path) < FIRMWARE_PATH_SIZE;
 }
 
-/* ---- a note in the domain's <metadata>, which libvirt keeps and does not read ---- */
+/* ---- our element in the domain's <metadata>, which libvirt stores but ignores ---- */
 
 static xmlNode *find_note(const xmlNode *root)
 {
@@ -115,7 +115,7 @@ static void drop_note(xmlNode *root)
     }
 }
 
-/* libvirt's own place for them, by the VM's name. */
+/* Builds libvirt's default path of the UEFI variables for a VM with this name. */
 static void usual_variables(const char *name, char out[FIRMWARE_PATH_SIZE])
 {
     (void)snprintf(out, FIRMWARE_PATH_SIZE, NVRAM_DIR "%.180s_VARS.fd", name);
@@ -142,7 +142,7 @@ bool firmware_state(const struct domain *running, char out[FIRMWARE_PATH_SIZE])
     xmlChar *path = source != NULL ? xmlGetNoNsProp(source, X("path")) : NULL;
     bool has = tpm != NULL || path != NULL;
 
-    if (path != NULL) { /* an agent has started it */
+    if (path != NULL) { /* an agent has started the emulator */
         (void)snprintf(out, FIRMWARE_PATH_SIZE, "%s", (const char *)path);
     } else if (has && tpm->source[0] != '\0') {
         (void)snprintf(out, FIRMWARE_PATH_SIZE, "%s", tpm->source);
@@ -154,7 +154,7 @@ bool firmware_state(const struct domain *running, char out[FIRMWARE_PATH_SIZE])
     return has;
 }
 
-/* ---- a place on the volume ---- */
+/* ---- assigning paths on the volume ---- */
 
 static bool is_below(const char *path, const char *folder)
 {
@@ -190,7 +190,8 @@ bool firmware_new_folder(const struct domain *d, const char *name, const char *u
     return firmware_folder(firmware_variables(d), out) || (tpm != NULL && firmware_folder(tpm->source, out));
 }
 
-/* Each line names the folder of all VMs there: this one's is easy to find in it. */
+/* Reports the new location. The message names only the parent directory, in which the VM's own directory
+ * is easy to find. */
 static void say(struct buf *said, const char *what, const char *folder)
 {
     char line[2 * FIRMWARE_PATH_SIZE];
@@ -268,7 +269,7 @@ void firmware_place_in(struct domain *d, const char *name, const char *folder, c
     }
 }
 
-/* ---- what libvirt gets ---- */
+/* ---- the external TPM that libvirt sees ---- */
 
 int firmware_connect(struct domain *d, const char *socket)
 {
@@ -286,7 +287,7 @@ int firmware_connect(struct domain *d, const char *socket)
     (void)xmlSetProp(source, X("mode"), X("connect"));
     (void)xmlSetProp(source, X("path"), X(socket));
     (void)xmlReplaceNode(old, backend);
-    (void)xmlAddChild(note, old); /* for the way back */
+    (void)xmlAddChild(note, old); /* saved for firmware_disconnect() */
     return domain_renew(d);
 }
 
@@ -311,7 +312,7 @@ bool firmware_disconnect(struct domain *d)
     return false;
 }
 
-/* ---- another folder ---- */
+/* ---- changing the directory ---- */
 
 static bool move_path(const char *path, const char *from, const char *to, char out[FIRMWARE_PATH_SIZE])
 {

@@ -1,67 +1,70 @@
 /*
- * firmware.h - what a VM's firmware keeps: UEFI's variables, and the state of an emulated TPM.
+ * firmware.h - the location of a VM's UEFI variables and emulated TPM state in its domain XML.
  *
- * Both have a folder on the volume of the VM's first disk, VOLUME/firmware/NAME-UUID/, and go where the VM
- * goes. The definition names them as libvirt does:
+ * Both are stored in the directory VOLUME/firmware/NAME-UUID/ on the volume of the VM's first disk, and so
+ * follow the VM. The definition names them in libvirt's syntax:
  *
- *     <os><nvram>FOLDER/variables.fd</nvram></os>
- *     <tpm><backend type='emulator'><source type='dir' path='FOLDER/tpm'/></backend></tpm>
+ *   <os><nvram>DIR/variables.fd</nvram></os>
+ *   <tpm><backend type='emulator'><source type='dir' path='DIR/tpm'/></backend></tpm>
  *
- * libvirt before 10.10 does not know that <source>, and deletes a TPM's state when the VM ends. So the agents
- * run the TPM's emulator themselves, and libvirt gets a VM that connects to it.
+ * libvirt before 10.10 does not support that <source>, and deletes the TPM state when the VM stops. The
+ * agents therefore run swtpm themselves, and give libvirt a domain that connects to it.
  */
 #ifndef CLUSTERD_DOMAIN_FIRMWARE_H
 #define CLUSTERD_DOMAIN_FIRMWARE_H
 
 #include "domain/domain.h"
 
-#define FIRMWARE_LEVEL     3 /* the feature level from which on all nodes can do this */
+#define FIRMWARE_LEVEL     3 /* the first feature level that supports this */
 #define FIRMWARE_PATH_SIZE 256
-#define FIRMWARE_FOLDER    "/firmware/" /* on a volume */
+#define FIRMWARE_FOLDER    "/firmware/" /* relative to a volume */
 #define FIRMWARE_VARIABLES "/variables.fd"
 #define FIRMWARE_TPM       "/tpm"
 
 /*
- * Gives what the VM's firmware keeps its place (see above), where it has none on a volume, and appends a line
- * to `said` for each. uuid: "" of a draft. all: also a TPM that names no place; libvirt keeps such a one of a
- * VM that is from before the cluster could. Nothing changes where no disk is on a volume. After a change the
- * caller has to call domain_renew().
+ * Sets the paths of UEFI variables and TPM state that are not on a volume yet, and appends a line to
+ * `said` for each. uuid is "" for a draft. A TPM without a path is changed only if `all` is set, because
+ * libvirt manages it for VMs added before the cluster supported TPMs. Does nothing if no disk is on a
+ * volume. After a change, the caller must call domain_renew().
  */
 void firmware_place(struct domain *d, const char *name, const char *uuid, const char *volume_dir, bool all,
                     struct buf *said);
-/* The same in this folder. */
+/* Like firmware_place(), but uses the given directory. */
 void firmware_place_in(struct domain *d, const char *name, const char *folder, const char *volume_dir,
                        bool all, struct buf *said);
-/* Whether UEFI has variables to keep. */
+/* Returns true if the VM uses UEFI with persistent variables. */
 bool firmware_has_variables(const struct domain *d);
-/* Where they are; "": nowhere yet. */
+/* Returns the path of the UEFI variables file, or "" if none is set. */
 const char *firmware_variables(const struct domain *d);
-/* The emulated TPM that it has, or NULL. */
+/* Returns the VM's emulated TPM, or NULL. */
 const struct domain_device *firmware_tpm(const struct domain *d);
-/* Whether an emulated one is of version 2.0. */
+/* Returns true if the emulated TPM has version 2.0. */
 bool firmware_is_tpm2(const struct domain_device *tpm);
-/* The folder of all that belongs to a VM beside its disks, on the volume of the first disk that is a file
- * there; else where its firmware has one already. False: it has none. */
+/* Gets the directory for the VM's firmware files and snapshot metadata, on the volume of its first
+ * writable disk file. Falls back to the directory that its firmware already uses. Returns false if there
+ * is neither. */
 bool firmware_new_folder(const struct domain *d, const char *name, const char *uuid, const char *volume_dir,
                          char out[FIRMWARE_PATH_SIZE]);
-/* … on the volume with this path. False: that would be too long. */
+/* Builds the VM's firmware directory path on the given volume. Returns false if the path would be too
+ * long. */
 bool firmware_folder_on(const char *volume, const char *name, const char *uuid, char out[FIRMWARE_PATH_SIZE]);
-/* The folder NAME-UUID that a path lies in, with its volume's path before it. False: it is in none. */
+/* Gets the firmware directory from the path of a variables file or TPM directory. Returns false if the
+ * path is not in such a directory. */
 bool firmware_folder(const char *path, char out[FIRMWARE_PATH_SIZE]);
-/* Where the TPM of a running domain keeps its state; false: it has none that is emulated. */
+/* Gets the path of a running domain's TPM state. Returns false if the domain has no emulated TPM. */
 bool firmware_state(const struct domain *running, char out[FIRMWARE_PATH_SIZE]);
-/* Where a host has had the variables before the VM came to the cluster. */
+/* Gets the host-local path that the UEFI variables had before the VM was added to the cluster. */
 void firmware_variables_before(const struct domain *d, char out[FIRMWARE_PATH_SIZE]);
 
-/* For libvirt: the VM's TPM becomes a connection to the emulator that listens at `socket`. RC_OK, or
- * RC_NO_MEMORY. */
+/* Changes the VM's TPM into a connection to the external emulator at `socket`, for libvirt. Returns RC_OK
+ * or RC_NO_MEMORY. */
 int firmware_connect(struct domain *d, const char *socket);
-/* The way back, of a running domain's XML that an agent has made; false: it has no such TPM. */
+/* Reverses firmware_connect() in a running domain's XML. Returns false if the domain has no such TPM. */
 bool firmware_disconnect(struct domain *d);
-/* What a domain keeps in the folder `from` is in the folder `to`: of a definition, or of a running domain's
- * XML. False: it keeps nothing there. The caller has to call domain_renew() then. */
+/* Changes the firmware paths in a definition or live XML from directory `from` to `to`. Returns false if
+ * no path is in `from`. After a change, the caller must call domain_renew(). */
 bool firmware_move(struct domain *d, const char *from, const char *to);
-/* Takes out of a domain's tree what firmware_place() puts in, so that two definitions can be compared. */
+/* Removes what firmware_place() adds to a domain's tree, so that two definitions can be compared. */
 void firmware_strip(struct _xmlDoc *tree);
 
 #endif

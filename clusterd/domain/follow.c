@@ -11,7 +11,7 @@
 #define X(text)   ((const xmlChar *)(text))
 #define SAID_SIZE 600
 
-/* ---- what the parts share ---- */
+/* ---- helpers for the follow_*.c files ---- */
 
 void follow_say(struct following *c, const char *fmt, ...)
 {
@@ -31,7 +31,8 @@ xmlChar *follow_value(const xmlNode *n, const char *attribute)
     return n ? xmlGetNoNsProp(n, X(attribute)) : NULL;
 }
 
-/* What libvirt puts into the XML of a running domain. An owner's alias begins with "ua-". */
+/* Returns true for an element that libvirt adds to a running domain's XML. User-defined aliases begin with
+ * "ua-". */
 static bool is_filled_in(const xmlNode *n)
 {
     xmlChar *name = xmlStrEqual(n->name, X("alias")) ? follow_value(n, "name") : NULL;
@@ -105,7 +106,7 @@ void follow_apart(struct following *c, const char *what, const char *which)
     buf_raw(b, which, strlen(which));
 }
 
-/* ---- the whole ---- */
+/* ---- updating the definitions ---- */
 
 void follow_fini(struct follow *f)
 {
@@ -115,7 +116,8 @@ void follow_fini(struct follow *f)
     buf_fini(&f->apart);
 }
 
-/* *text: into's new text (the caller's), or NULL where nothing has changed. */
+/* Applies the differences between `was` and `now` to `into`. *text gets the new XML, which the caller
+ * frees, or NULL if nothing has changed. */
 static int changed_text(const struct domain *into, const struct domain *was, const struct domain *now,
                         struct follow *f, struct buf *said, char **text)
 {

@@ -1,4 +1,7 @@
-/* follow_cards.c - network cards that were attached, detached, moved to another network, or unplugged. */
+/*
+ * follow_cards.c - updates a definition for network interfaces that were attached, detached, moved to
+ * another network, or changed their link state.
+ */
 #include "domain/follow_impl.h"
 
 #include <stdio.h>
@@ -36,7 +39,8 @@ static const struct domain_device *card_of(const struct domain *d, const struct 
     return NULL;
 }
 
-/* A card without an address got one from libvirt, another one at each start: which it is nobody can tell. */
+/* Returns true if an interface has no MAC address. libvirt generates a new one at each start, so that
+ * interface cannot be matched. */
 static bool has_nameless_card(const struct domain *d)
 {
     for (size_t i = 0; i < d->n_devices; i++) {
@@ -47,8 +51,8 @@ static bool has_nameless_card(const struct domain *d)
     return false;
 }
 
-/* Where its cable ends, for people, too: "network lan", "bridge br0", "user". Of a network that is a bridge,
- * the XML of a running domain has the bridge with the network's name. */
+/* Describes the interface's connection, such as "network lan", "bridge br0" or "user". Prefers the
+ * network's name, because the live XML shows a bridged network as a bridge with a `network` attribute. */
 static void net_of(const struct domain_device *card, char out[NET_SIZE])
 {
     xmlChar *network = follow_value(xml_child(card->node, "source", false), "network");
@@ -79,7 +83,8 @@ static const char *mac_of(const struct domain_device *card, char out[24])
     return out;
 }
 
-/* What libvirt has noted of a network's card: the port, the bridge, and the host's end of the cable. */
+/* Copies a live interface without libvirt's runtime data: the port ID, the network's bridge and the host's
+ * tap device. */
 static xmlNode *copy_card(const struct domain_device *now)
 {
     static const char *const noted[] = {"bridge", "dev", "mode"};
@@ -101,7 +106,7 @@ static xmlNode *copy_card(const struct domain_device *now)
     return copy;
 }
 
-/* Its source and its link are all that can change while the guest has the card. */
+/* Updates the interface's source and link state, the only parts that can change while it is attached. */
 static void change_card(struct following *c, const struct domain_device *card,
                         const struct domain_device *now, bool moved)
 {

@@ -1,6 +1,8 @@
 /*
- * follow_devices.c - other devices that were attached or detached. Few have a name that stays, so they are
- * counted first: where the running VM has as many of a kind, they are the same ones.
+ * follow_devices.c - updates a definition for other devices that were attached or detached.
+ *
+ * Few of them have a stable name, so they are counted first. If the running VM has as many of a kind as
+ * the definition, they are assumed to be the same devices.
  */
 #include "domain/follow_impl.h"
 
@@ -13,7 +15,8 @@
 #define X(text)  ((const xmlChar *)(text))
 #define KEY_SIZE 256
 
-/* What libvirt can attach to a running VM, but disks and cards; and what tells two of a kind apart. */
+/* The hot-pluggable devices other than disks and interfaces, with the values that identify a device of
+ * each kind. */
 static const struct kind {
     const char *element, *for_people;
     const char *key[6]; /* "child@attribute", "@attribute" or "child" */
@@ -42,7 +45,7 @@ static bool is_kind(const xmlNode *n, const struct kind *kind)
     if (n->type != XML_ELEMENT_NODE || !xmlStrEqual(n->name, X(kind->element))) {
         return false;
     }
-    /* Those that each PC has, and libvirt adds. */
+    /* Ignore PS/2 inputs and the iTCO watchdog, which libvirt adds to every PC. */
     which = follow_value(n, strcmp(kind->element, "input") == 0 ? "bus" : "model");
     is = which == NULL || (!xmlStrEqual(which, X("ps2")) && !xmlStrEqual(which, X("itco")));
     xmlFree(which);
@@ -100,7 +103,7 @@ static void key_of(const xmlNode *n, const struct kind *kind, char key[KEY_SIZE]
     xml_printable(key);
 }
 
-/* The one of that key before which there are nth others of it, or NULL. */
+/* Returns the nth device (from 0) of this kind with this key, or NULL. */
 static const xmlNode *find(const struct domain *d, const struct kind *kind, const char *key, unsigned nth)
 {
     char other[KEY_SIZE];
@@ -116,7 +119,7 @@ static const xmlNode *find(const struct domain *d, const struct kind *kind, cons
     return NULL;
 }
 
-/* The device of d that n is there; NULL: d has none. Fills key. */
+/* Returns the device of d that corresponds to n, or NULL. Stores n's key in `key`. */
 static const xmlNode *twin(const struct domain *d, const xmlNode *n, const struct kind *kind,
                            char key[KEY_SIZE])
 {
@@ -133,9 +136,10 @@ static const xmlNode *twin(const struct domain *d, const xmlNode *n, const struc
     return find(d, kind, key, before);
 }
 
-/* ---- attached, detached ---- */
+/* ---- attaching and detaching ---- */
 
-/* Where a memory module lies is found anew at each start. */
+/* Adds a device to the definition. A memory module's address is dropped, because libvirt assigns it at
+ * each start. */
 static void attach(struct following *c, const xmlNode *now, const struct kind *kind, const char *key)
 {
     xmlNode *copy = follow_copy(now), *address = copy ? xml_child(copy, "address", false) : NULL;
@@ -148,7 +152,7 @@ static void attach(struct following *c, const xmlNode *now, const struct kind *k
     xmlFreeNode(copy);
 }
 
-/* More than there were, by so many: those that the definition does not have, the last ones first. */
+/* Adds up to `more` live devices of this kind that the definition lacks, starting with the last. */
 static void attach_new(struct following *c, const struct kind *kind, unsigned more)
 {
     const xmlNode *n = devices_of(c->now);
@@ -177,7 +181,7 @@ static void detach_gone(struct following *c, const struct kind *kind, unsigned l
     for (const xmlNode *n = devices_of(c->was); n != NULL && less > 0; n = n->next) {
         const xmlNode *into;
 
-        /* libvirt leaves out at the start what startupPolicy makes optional, and this host does not have. */
+        /* Skip devices with a startupPolicy: libvirt omits them at the start if this host lacks them. */
         if (!is_kind(n, kind) || twin(c->now, n, kind, key) != NULL ||
             xmlHasProp(xml_child(n, "source", false), X("startupPolicy")) != NULL) {
             continue;

@@ -1,4 +1,7 @@
-/* follow_disks.c - disks whose images have moved, media, and disks that were attached or detached. */
+/*
+ * follow_disks.c - updates a definition for disks that have new images or media, or were attached or
+ * detached.
+ */
 #include "domain/follow_impl.h"
 
 #include <string.h>
@@ -15,7 +18,8 @@ static bool is_drive(const struct domain_disk *k)
 
 /* ---- images that have moved ---- */
 
-/* The image so far below a disk's own (0: that itself), or NULL when d names none there. */
+/* Returns the path of the image at depth `below` in the disk's chain (0: the disk itself), or NULL if d
+ * names none. */
 static const char *image_of(const struct domain *d, const struct domain_disk *disk, unsigned below)
 {
     const struct domain_disk *end = d->disks + d->n_disks;
@@ -33,7 +37,8 @@ static bool same_image(const struct following *c, const char *was, const char *i
     return strcmp(was, is) == 0 || (c->f->same && *was && *is && c->f->same(was, is));
 }
 
-/* The images differ, as far down as the definition names them; another name of the same file is none. */
+/* Returns true if the disk's chain has changed, as far down as the definition names it. A different path
+ * to the same file is not a change. */
 static bool has_moved(const struct following *c, const struct domain_disk *disk,
                       const struct domain_disk *now)
 {
@@ -48,8 +53,8 @@ static bool has_moved(const struct following *c, const struct domain_disk *disk,
     return false;
 }
 
-/* What kind of image it is, where it lies, and, if the definition says so itself, what lies below it; else
- * libvirt finds that in the image. */
+/* Updates the disk's type, source and format. The backing chain is updated only if the definition lists
+ * one; otherwise libvirt reads it from the image. */
 static void move_disk(struct following *c, const struct domain_disk *disk, const struct domain_disk *now)
 {
     const xmlNode *driver = xml_child(disk->node, "driver", false);
@@ -58,7 +63,7 @@ static void move_disk(struct following *c, const struct domain_disk *disk, const
         xml_edit_attribute(&c->edit, disk->node, "type", now->type);
     }
     follow_child(c, disk->node, now->node, "source");
-    follow_child(c, disk->node, now->node, "auth"); /* the older place for the source's <auth> */
+    follow_child(c, disk->node, now->node, "auth"); /* the older location of the source's <auth> */
     if (xml_child(disk->node, "backingStore", false) != NULL) {
         follow_child(c, disk->node, now->node, "backingStore");
     }
@@ -71,7 +76,8 @@ static void move_disk(struct following *c, const struct domain_disk *disk, const
 
 /* ---- media ---- */
 
-/* libvirt leaves out at the start what startupPolicy makes optional, and this host does not have. */
+/* Returns true if the disk has a startupPolicy and this host lacks the file, so that libvirt omitted it at
+ * the start. */
 static bool was_left_out(const struct following *c, const struct domain_disk *k)
 {
     xmlChar *policy = follow_value(k->source_node, "startupPolicy");
@@ -87,7 +93,7 @@ static void change_medium(struct following *c, const struct domain_disk *drive, 
 
     if (*now->source != '\0') {
         if (now->file[0] != '\0' || now->dev[0] != '\0') {
-            /* The VM was started without it: where it is missing, the VM does so again. */
+            /* The VM was started without this medium, so it may start without it again. */
             (void)xmlSetProp(now->source_node, X("startupPolicy"), X("optional"));
         }
         move_disk(c, drive, now);
@@ -103,10 +109,10 @@ static void change_medium(struct following *c, const struct domain_disk *drive, 
     }
 }
 
-/* ---- one disk that the definition has ---- */
+/* ---- disks that the definition has ---- */
 
-/* What of the disk the definition does not follow: another medium while only images do, and what a
- * <transient/> disk writes to. */
+/* Returns true if the disk's changes are ignored: a <transient/> disk's overlay, and media changes when
+ * only images are compared. */
 static bool is_left(const struct following *c, const struct domain_disk *disk)
 {
     return disk->transient || (is_drive(disk) && !c->f->whole);
@@ -136,9 +142,10 @@ static void follow_disk(struct following *c, const struct domain_disk *disk, con
     }
 }
 
-/* ---- one that it has not ---- */
+/* ---- newly attached disks ---- */
 
-/* C4, S8: as each disk of the cluster's VMs. Where it is so already, QEMU has it otherwise until its end. */
+/* Applies the cluster's rules for cache mode and sharing to the new disk's definition (C4, S8). The
+ * running QEMU keeps the old settings until it exits. */
 static void make_safe(const struct following *c, xmlNode *disk, const struct domain_disk *now)
 {
     xmlNode *driver = xml_child(disk, "driver", false), *shareable = xml_child(disk, "shareable", false);
@@ -165,7 +172,7 @@ static bool is_scsi(const xmlNode *n, const char *element, const char *attribute
     return is;
 }
 
-/* The domain's SCSI controller of that number (NULL: any). */
+/* Returns the domain's SCSI controller with this index (NULL: any index), or NULL if there is none. */
 static const xmlNode *controller_of(const struct domain *d, const xmlChar *number)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", false);
@@ -190,7 +197,8 @@ static bool has_scsi_disks(const struct domain *d)
     return false;
 }
 
-/* A SCSI disk may have come with a controller: the one that libvirt adds for it is of another model. */
+/* Also adds the controller that was attached with a SCSI disk, because libvirt's default controller is a
+ * different model. */
 static void attach_controller(struct following *c, const xmlNode *disk)
 {
     const xmlNode *target = xml_child(disk, "target", false), *now;
@@ -212,7 +220,7 @@ static void attach_disk(struct following *c, const struct domain_disk *now)
 {
     xmlNode *copy = follow_copy(now->node), *chain = copy ? xml_child(copy, "backingStore", false) : NULL;
 
-    if (chain != NULL) { /* it is found in the image */
+    if (chain != NULL) { /* libvirt reads the chain from the image */
         xml_drop(chain);
     }
     if (copy != NULL) {
@@ -231,7 +239,7 @@ void follow_disks(struct following *c)
         const struct domain_disk *into =
             disk->below == 0 && *disk->target ? domain_disk(c->into, disk->target) : NULL;
 
-        /* The next definition may have another disk there, or none: that is its owner's will. */
+        /* If the pending definition has replaced or removed this disk, the owner's edit wins. */
         if (into != NULL && strcmp(into->source, disk->source) == 0) {
             follow_disk(c, disk, into);
         }
@@ -246,7 +254,7 @@ void follow_disks(struct following *c)
     }
 }
 
-/* ---- what the VM needs then ---- */
+/* ---- listing the VM's images ---- */
 
 static void add_image(struct buf *images, const char *key, const char *path)
 {
@@ -257,8 +265,8 @@ static void add_image(struct buf *images, const char *key, const char *path)
     }
 }
 
-/* All that has to be where the VM starts: what its firmware keeps, the disks, then what lies below them. What
- * is only read counts as that does: it may be each host's own. */
+/* Lists everything that a host needs to start the VM: firmware files, then disks, then backing files. With
+ * `whole`, read-only disks are listed like backing files, because each host may have its own copy. */
 void follow_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images)
 {
     const struct domain_device *tpm = firmware_tpm(d);

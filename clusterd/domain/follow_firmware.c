@@ -1,5 +1,7 @@
-/* follow_firmware.c - where the running VM's UEFI variables and its TPM's state are: of one that was started
- * outside of the cluster, in folders of its host. */
+/*
+ * follow_firmware.c - updates a definition with the paths of the running VM's UEFI variables and TPM
+ * state. A VM that was started outside the cluster has them in host-local directories.
+ */
 #include "domain/follow_impl.h"
 
 #include <string.h>

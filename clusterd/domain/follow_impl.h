@@ -1,4 +1,4 @@
-/* follow_impl.h - what the parts of domain_follow() share. */
+/* follow_impl.h - internal declarations shared by the parts of domain_follow(). */
 #ifndef CLUSTERD_DOMAIN_FOLLOW_IMPL_H
 #define CLUSTERD_DOMAIN_FOLLOW_IMPL_H
 
@@ -8,38 +8,40 @@
 #include <libxml/tree.h>
 #include <stdint.h>
 
-/* What has changed from `was` to `now` changes `into`, which is `was` itself or was made from it. */
+/* One comparison: the changes from the definition `was` to the live XML `now` are applied to `into`, which
+ * is `was` itself or derived from it. */
 struct following {
     const struct domain *into, *was, *now;
-    struct xml_edit edit; /* of into's text */
+    struct xml_edit edit; /* pending edits of into's text */
     struct follow *f;
-    struct buf *said; /* what has changed, for people */
+    struct buf *said; /* a description of the changes, for messages */
 };
 
-/* Appends "; " where something was said before, and the text. */
+/* Appends a description of one change to c->said, separated by "; ". */
 void follow_say(struct following *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* A copy of an element of the running VM without what libvirt has filled in for this run, such as aliases.
- * The caller's, for xmlFreeNode(); NULL: out of memory. */
+/* Copies an element of the running VM without libvirt's runtime data, such as aliases. The caller frees
+ * the copy with xmlFreeNode(). Returns NULL if out of memory. */
 xmlNode *follow_copy(const xmlNode *of);
-/* The attribute's value for xmlFree(), or NULL. */
+/* Returns the attribute's value, which the caller frees with xmlFree(), or NULL. */
 xmlChar *follow_value(const xmlNode *n, const char *attribute);
-/* The element `name` of a device becomes a copy of the running one's, which may be NULL. */
+/* Replaces the device's child element `name` with the one in `now`. Removes the child if `now` is NULL or
+ * lacks it. */
 void follow_child(struct following *c, const xmlNode *device, const xmlNode *now, const char *name);
-/* A device is attached, or was. */
+/* Appends a device to the definition's <devices>. A NULL device marks the edit as failed. */
 void follow_attach(struct following *c, const xmlNode *device);
 
-/* The VM has something of this host alone: it is in no definition. */
+/* Records a host-local device of the running VM, which is not added to the definition. */
 void follow_apart(struct following *c, const char *what, const char *which);
-/* How large a memory module (<memory> among the devices) is. */
+/* Returns the size of a memory module, a <memory> element under <devices>. */
 uint64_t follow_module_mib(const xmlNode *module);
 
-/* The parts. */
+/* Each of these functions compares one part of the domain. */
 void follow_disks(struct following *c);
 void follow_cards(struct following *c);
 void follow_devices(struct following *c);
 void follow_firmware(struct following *c);
 void follow_size(struct following *c);
-/* Fills f->images. */
+/* Appends d's images to `images`, in the format of struct follow. The backing files are taken from `now`. */
 void follow_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images);
 
 #endif

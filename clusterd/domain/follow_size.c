@@ -1,4 +1,4 @@
-/* follow_size.c - the running VM's memory and processors. */
+/* follow_size.c - updates a definition with the running VM's memory size and vCPU count. */
 #include "domain/follow_impl.h"
 
 #include <inttypes.h>
@@ -48,7 +48,7 @@ static void put_mib(struct following *c, const xmlNode *element, uint64_t mib)
     xml_edit_content(&c->edit, element, text);
 }
 
-/* What the guest has now, where that is no more what the definition says; else 0. */
+/* Returns the balloon's size if it differs from the definition's, and otherwise 0. */
 static uint64_t balloon_mib(const struct following *c, uint64_t was, uint64_t now)
 {
     uint64_t kib = now != was && c->f->balloon_kib != NULL ? c->f->balloon_kib() : 0;
@@ -73,13 +73,13 @@ static void put_current(struct following *c, const xmlNode *memory, const xmlNod
     xmlFreeNode(made);
 }
 
-/* <memory> counts the modules; <currentMemory> is what the guest has of it now (its balloon). */
+/* Updates <memory>, which includes the memory modules, and <currentMemory>, which is the balloon's size. */
 static void follow_memory(struct following *c, const struct domain_size *was, const struct domain_size *now,
                           const struct domain_size *into)
 {
     const xmlNode *root = xmlDocGetRootElement(c->into->tree), *memory = xml_child(root, "memory", false);
     const xmlNode *current = xml_child(root, "currentMemory", false);
-    uint64_t more = modules_mib(c->now) - modules_mib(c->was); /* it wraps where there is less */
+    uint64_t more = modules_mib(c->now) - modules_mib(c->was); /* wraps around if modules were removed */
     uint64_t had = was->current_mib + more;
     uint64_t has = into->current_mib == was->current_mib ? balloon_mib(c, had, now->current_mib) : 0;
 
@@ -94,9 +94,9 @@ static void follow_memory(struct following *c, const struct domain_size *was, co
     }
 }
 
-/* ---- processors ---- */
+/* ---- vCPUs ---- */
 
-/* How many there may be at most is fixed while it runs. */
+/* Updates only the current vCPU count, because the maximum cannot change while the VM runs. */
 static void follow_cpus(struct following *c, const struct domain_size *was, const struct domain_size *now,
                         const struct domain_size *into)
 {

@@ -16,7 +16,8 @@ static xmlChar *address_text(const struct domain_device *card)
     return xmlGetNoNsProp(xml_child(card->node, "mac", true), (const xmlChar *)"address");
 }
 
-/* libvirt reads six groups of one or two digits. Returns the end of the address, or NULL. */
+/* Parses six groups of one or two hexadecimal digits, as libvirt does. Returns the end of the address, or
+ * NULL. */
 static const char *parse(const char *at, char out[MAC_SIZE])
 {
     for (size_t i = 0; i < 6; i++) {
@@ -41,7 +42,8 @@ bool mac_of_card(const struct domain_device *card, char out[MAC_SIZE])
     return end != NULL && *end == '\0';
 }
 
-/* Finds the next address in a <mac> tag. *in_tag begins as false. Returns where to go on, or NULL. */
+/* Finds the next address in a <mac> tag. *in_tag must be false on the first call. Returns the position at
+ * which to continue, or NULL. */
 static const char *next_in_text(const char *at, bool *in_tag, char found[MAC_SIZE])
 {
     while (*in_tag || (at = strstr(at, "<mac")) != NULL) {
@@ -86,7 +88,7 @@ bool mac_summaries_meet(uint64_t a, uint64_t b)
     return (uint32_t)(a & b) != 0 && (a & b) >> 32 != 0;
 }
 
-/* 52-54-00-AA-BB-01, 5254.00aa.bb01 or 525400aabb01. */
+/* Parses other notations: 52-54-00-AA-BB-01, 5254.00aa.bb01 or 525400aabb01. */
 static bool parse_other(const char *at, char out[MAC_SIZE])
 {
     for (size_t i = 0; i < 6; i++) {

@@ -7,7 +7,7 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* The first match counts: "pc-" is for types from before QEMU 1.4. */
+/* The first matching row wins. The prefix "pc-" is for types from before QEMU 1.4. */
 static const struct family {
     const char *alias, *prefix;
 } families[] = {
@@ -73,7 +73,8 @@ void machine_resolve_as(xmlDoc *given, const xmlDoc *stored)
     }
 }
 
-/* "pc-q35-7.2" or "pc-q35-rhel9.4.0", but no variant such as "pc-q35-jammy" or "pseries-2.12-sxxm". */
+/* Returns true for a plain version such as "pc-q35-7.2" or "pc-q35-rhel9.4.0", but not for a variant such
+ * as "pc-q35-jammy" or "pseries-2.12-sxxm". */
 static bool is_version_of(const char *type, const char *alias)
 {
     const struct family *f = family_of(type);

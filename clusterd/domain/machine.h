@@ -7,18 +7,22 @@
 
 #include "domain/features.h"
 
-/* Copies the type that the XML asks for. If it names none, that is libvirt's default on x86, and else "". */
+/* Copies the machine type that the XML requests. If it names none, the result is libvirt's default on x86,
+ * and "" elsewhere. */
 void machine_of(const struct _xmlDoc *domain, char type[OFFER_SIZE]);
-/* The alias of the type's family: "q35" for "pc-q35-7.2" and for "q35". NULL: the family is unknown. */
+/* Returns the alias of the type's family, such as "q35" for "pc-q35-7.2" or "q35". Returns NULL for an
+ * unknown family. */
 const char *machine_alias(const char *type);
 bool machine_is_alias(const char *type);
-/* The newest type of the alias's family that all these hosts offer to the domain. Hosts whose machine types
- * do not apply to the domain are skipped. False: there is no such type. */
+/* Finds the newest type of the alias's family that all these hosts offer. Skips hosts whose machine types
+ * do not apply to the domain. Returns false if there is no such type. */
 bool machine_newest(const struct domain *d, const char *alias, const char *const *offers, unsigned hosts,
                     char type[OFFER_SIZE]);
-/* Changes the tree only. False: it has no <os><type>, or out of memory. */
+/* Sets the machine type in the XML tree only. Returns false if there is no <os><type>, or if out of
+ * memory. */
 bool machine_set(struct _xmlDoc *domain, const char *type);
-/* For comparisons: where `given` has an alias, it gets the type of that family that `stored` has. */
+/* If `given` uses an alias, replaces it with the type of that family in `stored`, so that the two can be
+ * compared. */
 void machine_resolve_as(struct _xmlDoc *given, const struct _xmlDoc *stored);
 
 #endif

@@ -21,7 +21,7 @@ struct taker {
     bool failed; /* out of memory */
 };
 
-/* ---- the tree ---- */
+/* ---- reading the XML tree ---- */
 
 static const char *keep(struct taker *t, const char *text)
 {
@@ -31,8 +31,8 @@ static const char *keep(struct taker *t, const char *text)
     return kept != NULL ? (const char *)kept : "";
 }
 
-/* The attribute of a child, such as "source/address@bus"; without '@' the element's text. "": there is none.
- */
+/* Returns the value at a path such as "source/address@bus": an attribute or, without '@', the element's
+ * text. Returns "" if it is missing. */
 static const char *value(struct taker *t, const xmlNode *n, const char *path)
 {
     char part[64];
@@ -57,7 +57,7 @@ static const char *value(struct taker *t, const xmlNode *n, const char *path)
     return text;
 }
 
-/* libvirt makes it anew at each start. */
+/* Returns true for a path in libvirt's own directories, where libvirt creates the files at each start. */
 static bool is_libvirts(const char *path)
 {
     return strncmp(path, "/var/lib/libvirt/qemu/", 22) == 0 || strncmp(path, "/run/libvirt/", 13) == 0;
@@ -87,7 +87,7 @@ static struct domain_need *add(struct taker *t, xmlNode *node, enum need_kind ki
 
 static void take_disks(struct taker *t)
 {
-    bool optional = false; /* as the drive at hand says */
+    bool optional = false; /* the current disk's setting; also for its backing files */
 
     for (size_t i = 0; i < t->d->n_disks; i++) {
         const struct domain_disk *k = &t->d->disks[i];
@@ -128,7 +128,7 @@ static void take_qemu_disks(struct taker *t)
     }
 }
 
-/* ---- what the machine is made of ---- */
+/* ---- firmware, kernel and data files ---- */
 
 static void take_os(struct taker *t)
 {
@@ -153,7 +153,8 @@ static void add_data_file(struct taker *t, xmlNode *n, const char *what, const c
     }
 }
 
-/* The file= in a QEMU option's list of values, where ",," stands for a comma. */
+/* Returns the value of file= in a QEMU option's comma-separated list, or "". In that list, ",," stands for
+ * a comma. */
 static const char *file_in(struct taker *t, const char *list)
 {
     char part[PATH_MAX];
@@ -200,7 +201,7 @@ static void take_qemu_files(struct taker *t, xmlNode *commandline)
     }
 }
 
-/* What the firmware passes to the guest, such as an Ignition configuration. */
+/* Adds the files that the firmware passes to the guest, such as an Ignition configuration. */
 static void take_data_files(struct taker *t)
 {
     xmlNode *root = xmlDocGetRootElement(t->d->tree);
@@ -223,7 +224,7 @@ static void take_data_files(struct taker *t)
 #define FIXED_RESERVATIONS "it uses SCSI reservations, which QEMU does not transfer to another host"
 #define FIXED_DEVICE       "it uses a passthrough device of its host"
 
-/* A device that names something of its host. type: its own or its source's; "" any. */
+/* The devices that name a host resource. `type` must match the device's type; "" matches any type. */
 static const struct row {
     const char *device, *type, *at;
     enum need_kind kind;
@@ -288,7 +289,8 @@ static void take_rows(struct taker *t, xmlNode *n, const char *type)
     }
 }
 
-/* A line that ends in a socket of this host: QEMU makes it, or somebody else does. */
+/* Adds the UNIX socket of a character device. QEMU either creates the socket or connects to an existing
+ * one. */
 static void take_socket(struct taker *t, xmlNode *n)
 {
     const char *mode = value(t, n, "source@mode"), *path = value(t, n, "source@path");
@@ -299,7 +301,7 @@ static void take_socket(struct taker *t, xmlNode *n)
     }
 }
 
-/* An address that any host has is none that ties. */
+/* Adds a listen address, unless it is a wildcard or loopback address, which every host has. */
 static void take_address(struct taker *t, xmlNode *n, const char *address)
 {
     static const char *const any[] = {"", "0.0.0.0", "127.0.0.1", "::", "::1", "localhost"};
@@ -347,7 +349,8 @@ static void take_pci(struct taker *t, xmlNode *n)
     t->out->fixed = t->out->fixed != NULL ? t->out->fixed : FIXED_DEVICE;
 }
 
-/* One that is named by its place in the tree of USB devices is another one after each replugging. */
+/* A USB device that is named by its bus address cannot be checked, because the address changes whenever it
+ * is plugged in again. */
 static void take_usb(struct taker *t, xmlNode *n)
 {
     const char *vendor = value(t, n, "source/vendor@id"), *product = value(t, n, "source/product@id");
@@ -415,7 +418,7 @@ void domain_needs_fini(struct domain_needs *n)
     *n = (struct domain_needs){.n = 0};
 }
 
-/* ---- for people ---- */
+/* ---- messages for the operator ---- */
 
 bool need_is_packaged(const char *path)
 {
@@ -437,7 +440,7 @@ static bool is_below(const char *path, const char *folder)
     return strncmp(path, folder, n) == 0 && path[n] == '/';
 }
 
-/* What to do so that every host has it. */
+/* Returns advice on how to make the dependency available on every host. */
 static const char *remedy(const struct domain_need *need)
 {
     if (need->kind == NEED_IMAGE || need->kind == NEED_FILE) {

@@ -1,8 +1,9 @@
 /*
- * needs.h - what a domain takes from its host by name: files, folders, devices, addresses.
+ * needs.h - lists a domain's host dependencies: the files, directories, devices and addresses that it
+ * names.
  *
- * The XML knows only names. Where they lead is looked at on a node (agents/vm/host_dependencies.c): two
- * hosts' files of one name are never taken for one (D1).
+ * The XML has only names. Each node resolves them itself (agents/vm/host_dependencies.c), because the same
+ * name may mean different files on two hosts (D1).
  */
 #ifndef CLUSTERD_DOMAIN_NEEDS_H
 #define CLUSTERD_DOMAIN_NEEDS_H
@@ -10,36 +11,36 @@
 #include "domain/admit.h"
 
 enum need_kind {
-    NEED_IMAGE,    /* of a disk; others may lie below it */
-    NEED_SERVED,   /* a disk at a server: a text of net_disk.h */
-    NEED_FILE,     /* that QEMU reads: a kernel, a ROM */
-    NEED_FOLDER,   /* that the guest sees */
-    NEED_PATH,     /* a device node, or a socket that somebody else serves */
+    NEED_IMAGE,    /* a disk image, which may have backing files */
+    NEED_SERVED,   /* a network disk, in the format of net_disk.h */
+    NEED_FILE,     /* a file that QEMU reads, such as a kernel or ROM */
+    NEED_FOLDER,   /* a directory shared with the guest */
+    NEED_PATH,     /* a device node, or another program's socket */
     NEED_EMULATOR, /* the QEMU program */
-    NEED_PARENT,   /* QEMU makes that file itself: the folder has to be there */
+    NEED_PARENT,   /* a file that QEMU creates; its directory must exist */
     NEED_NETDEV,   /* a network device's name */
     NEED_NETWORK,  /* one of libvirt's networks */
-    NEED_ADDRESS,  /* to listen on */
-    NEED_PCI,      /* 0000:3b:00.0, bound to vfio-pci */
-    NEED_USB,      /* 1050:0407: vendor and product */
+    NEED_ADDRESS,  /* an IP address to listen on */
+    NEED_PCI,      /* a PCI address like 0000:3b:00.0, bound to vfio-pci */
+    NEED_USB,      /* USB vendor and product IDs, like 1050:0407 */
     NEED_MDEV,     /* a mediated device's UUID */
-    NEED_OTHER,    /* nobody can look whether a host has it */
+    NEED_OTHER,    /* something that cannot be checked on a host */
 };
 
 struct domain_need {
-    struct _xmlNode *node; /* the device, or the element */
+    struct _xmlNode *node; /* the XML element that names the dependency */
     enum need_kind kind;
-    const char *what;   /* "its kernel"; for people */
-    const char *name;   /* as the XML has it */
-    const char *format; /* an image's: "qcow2"; "": not said */
-    bool ends;          /* the XML itself says what lies below the image */
-    bool optional;      /* the VM starts without it */
+    const char *what;   /* for messages, such as "the VM's kernel" */
+    const char *name;   /* as written in the XML */
+    const char *format; /* an image's format, such as "qcow2"; "" if not specified */
+    bool ends;          /* the XML lists the image's backing chain */
+    bool optional;      /* the VM can start without it */
     bool writable;      /* the guest writes to it */
     bool any_copy;      /* the hosts' files need not be identical */
-    bool bare;          /* the XML does not say where the server is */
+    bool bare;          /* a network disk without a <host> element */
 };
 
-/* All texts are the domain's. */
+/* All strings are borrowed from the domain. */
 struct domain_needs {
     struct domain_need *v; /* owned */
     size_t n;
@@ -47,15 +48,17 @@ struct domain_needs {
     const char *blocker; /* another such reason, from blockers.h */
 };
 
-/* Fills out (initialised by this call; domain_needs_fini in any case). RC_OK or RC_NO_MEMORY. */
+/* Initialises out and lists the domain's dependencies. Returns RC_OK or RC_NO_MEMORY; call
+ * domain_needs_fini() in both cases. */
 int domain_needs(const struct domain *d, struct domain_needs *out);
 void domain_needs_fini(struct domain_needs *n);
 
-/* Every host has it by the distribution's packages, such as QEMU's ROMs and ovmf's firmware. */
+/* Returns true for a path that the distribution provides on every host, such as QEMU's ROMs or OVMF
+ * firmware. */
 bool need_is_packaged(const char *path);
 
-/* Appends a line for each that ties the VM to hosts that have it, with the way out; what is on a volume does
- * not. */
+/* Appends a line, with a remedy, for each dependency that restricts the VM to certain hosts. Files on
+ * volumes do not. */
 void domain_tell_needs(const struct domain_needs *n, const struct admission *in, struct buf *said);
 
 #endif

@@ -8,7 +8,7 @@
 
 #define BLANKS " \t\r\n"
 
-/* words: separated and surrounded by spaces. */
+/* Returns true if word is in `words`, a list with a space before and after each word. */
 static bool is_one_of(const char *word, const char *words)
 {
     char padded[32];
@@ -21,7 +21,7 @@ static bool is_one_of(const char *word, const char *words)
 
 struct property {
     char key[64], value[QEMU_DISK_PATH_SIZE];
-    bool nested; /* it describes a layer below the disk, such as file.filename */
+    bool nested; /* belongs to a lower block layer, such as file.filename */
 };
 
 static void take_property(struct qemu_disk *k, const struct property *p, bool drive)
@@ -66,7 +66,7 @@ static const char *copy_word(const char *at, const char *stop, char escape, cons
     return at;
 }
 
-/* KEY=VALUE,... with ",," for a comma in a value. A key without a value is switched on. */
+/* Parses KEY=VALUE,... where ",," stands for a comma in a value. A key without a value means "on". */
 static void read_pairs(struct qemu_disk *k, const char *at, bool drive)
 {
     while (*at != '\0') {
@@ -87,7 +87,7 @@ static void read_pairs(struct qemu_disk *k, const char *at, bool drive)
     }
 }
 
-/* QEMU's JSON also has strings in single quotes, which JSON libraries reject. */
+/* Copies a JSON string or bare value. QEMU's JSON allows single quotes, which JSON libraries reject. */
 static const char *copy_scalar(const char *at, char *out, size_t size)
 {
     const char quote[] = {*at, '\0'};

@@ -17,7 +17,7 @@ struct qemu_disk {
     bool writable;
 };
 
-/* Advances k, which starts as zeros, to the next disk. Returns false after the last one. */
+/* Advances k, which must be zeroed at first, to the next disk. Returns false after the last one. */
 bool qemu_disk_next(const struct domain *d, struct qemu_disk *k);
 
 /*

@@ -20,14 +20,14 @@ struct reader {
     bool failed; /* out of memory */
 };
 
-/* ---- the tree's parts ---- */
+/* ---- reading elements and attributes ---- */
 
 static xmlNode *child(const struct reader *r, const xmlNode *parent, const char *name)
 {
     return xml_child(parent, name, r->tidy);
 }
 
-/* Makes libxml2's text one of d's; NULL becomes "". */
+/* Stores a libxml2 string in the domain's dictionary, and frees the original. NULL becomes "". */
 static const char *keep(struct reader *r, xmlChar *text)
 {
     const char *from = text ? (const char *)text : "";
@@ -62,7 +62,7 @@ static struct domain_text element(struct reader *r, const xmlNode *parent, const
     return (struct domain_text){n, content(r, n)};
 }
 
-/* An element with all that is in it. */
+/* Returns the element and its contents as XML text. */
 static const char *as_xml(struct reader *r, const xmlNode *n)
 {
     xmlBuffer *b = n ? xmlBufferCreate() : NULL;
@@ -77,7 +77,7 @@ static const char *as_xml(struct reader *r, const xmlNode *n)
     return text;
 }
 
-/* Room for one more behind n items, or NULL. */
+/* Grows an array of n items to hold one more. Returns the array, or NULL if out of memory. */
 static void *room(struct reader *r, void *items, size_t n, size_t size)
 {
     void *more = (n & (n - 1)) != 0 ? items : realloc(items, (n > 0 ? 2 * n : 1) * size);
@@ -100,7 +100,8 @@ static const char *source_of(struct reader *r, const xmlNode *source)
     return "";
 }
 
-/* The text of net_disk.h. A socket is no server that other hosts reach. */
+/* Returns a network disk's name in the format of net_disk.h, or "" if it has none. A UNIX socket is not a
+ * server that other hosts can reach. */
 static const char *at_server(struct reader *r, const xmlNode *source)
 {
     const xmlNode *host = child(r, source, "host");
@@ -140,7 +141,7 @@ static void read_disk(struct reader *r, xmlNode *disk)
     const char *target = attribute(r, child(r, disk, "target"), "dev");
     unsigned below = 0;
 
-    /* The images below it stand there in libvirt's XML of a running domain, or where the owner says them. */
+    /* The XML lists backing files if it is from a running domain, or if the owner wrote them. */
     for (xmlNode *n = disk; n != NULL; n = child(r, n, "backingStore"), below++) {
         struct domain_disk *all;
 
@@ -200,9 +201,10 @@ static void read_devices(struct reader *r, const xmlNode *devices)
     }
 }
 
-/* ---- the whole ---- */
+/* ---- the whole domain ---- */
 
-/* S8: raw QEMU arguments (<qemu:commandline>) could share an image by force or switch its locking off. */
+/* Returns true if raw QEMU arguments (<qemu:commandline>) could force image sharing or disable image
+ * locking (S8). */
 static bool unlocks(struct reader *r, const xmlNode *root)
 {
     static const char *const words[] = {"force-share", "share-rw", "locking"};
@@ -249,7 +251,7 @@ int domain_read(struct domain *d, struct _xmlDoc *tree, bool tidy)
     d->name = content(&r, child(&r, root, "name"));
     d->uuid_text = element(&r, root, "uuid");
     (void)domain_uuid(d->uuid_text.text, d->uuid);
-    /* What the guest has at most; <currentMemory> is what it has now (its balloon). */
+    /* <memory> is the maximum; <currentMemory> is the balloon's size. */
     d->memory = element(&r, root, child(&r, root, "memory") ? "memory" : "currentMemory");
     d->memory_unit = attribute(&r, d->memory.node, "unit");
     d->vcpu = element(&r, root, "vcpu");

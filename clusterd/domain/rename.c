@@ -50,7 +50,7 @@ static void rename_text(struct xml_edit *edit, const xmlNode *element, const cha
     xmlFree(text);
 }
 
-/* The next element in the document's order, or NULL. */
+/* Returns the next element in document order, or NULL. */
 static const xmlNode *next_element(const xmlNode *n)
 {
     const xmlNode *child = xmlFirstElementChild((xmlNode *)(uintptr_t)n);

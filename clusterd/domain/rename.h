@@ -1,8 +1,9 @@
 /*
- * rename.h - files of a VM have got other names: any XML text that names them follows.
+ * rename.h - replaces the paths of a VM's moved files in any XML text.
  *
- * That is a definition, the domain in a saved state, or libvirt's description of a snapshot: each attribute
- * and each text of an element that is such a name, or lies below it. All else stays byte for byte.
+ * The text may be a definition, the domain XML in a saved state, or libvirt's snapshot metadata. Every
+ * attribute and element text that equals an old path, or is a path under it, is replaced. Everything else
+ * is preserved byte for byte.
  */
 #ifndef CLUSTERD_DOMAIN_RENAME_H
 #define CLUSTERD_DOMAIN_RENAME_H
@@ -13,15 +14,16 @@
 
 struct _xmlNode; /* libxml2's xmlNode */
 
-/* The new name of a path, by `names`: FROM and TO in turns, n in all. It is written to out; path itself, or
- * out, is returned. */
+/* Maps a path through `names`, which holds n paths in FROM, TO pairs. Returns out, with the new path, or
+ * `path` itself if no pair matches. */
 const char *rename_path(const char *path, const char *const *names, size_t n, char *out, size_t size);
-/* The new text (owned by the caller), or NULL, and e says why: RC_BAD_INPUT (it is no XML), RC_NO_MEMORY. */
+/* Returns the text with all paths replaced; the caller frees it. On failure, returns NULL and sets e to
+ * RC_BAD_INPUT (not XML) or RC_NO_MEMORY. */
 char *rename_in_xml(const char *text, const char *const *names, size_t n, struct err *e);
 /*
- * The same of a definition, in which some disks were or become a block device (below /dev) or a network disk
- * (common/net_disk.h). Such copies are raw, and include their backing files. described has one entry for each
- * pair of names: for such a copy a <disk> with its type and <source>, otherwise NULL.
+ * Like rename_in_xml(), for a definition in which some disks move from or to a block device (under /dev)
+ * or a network disk (common/net_disk.h). Such copies are raw, and include their backing files. `described`
+ * has one entry per pair of names: a <disk> with the type and <source> of such a copy, or NULL.
  */
 char *rename_disks(const char *text, const char *const *names, size_t n, struct _xmlNode *const *described,
                    struct err *e);

@@ -1,4 +1,7 @@
-/* rename_disks.c - a definition whose disks have moved, and some have become of another kind. */
+/*
+ * rename_disks.c - updates a definition after its disks have moved, including moves to another type of
+ * storage.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +13,8 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* The description of a disk's raw copy; NULL: the disk was only renamed, or has not moved. */
+/* Returns the <disk> element for the disk's raw copy, or NULL if the disk was only renamed or has not
+ * moved. */
 static const xmlNode *find_copy(const struct domain_disk *k, const char *const *names, size_t n,
                                 xmlNode *const *described)
 {

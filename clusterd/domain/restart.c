@@ -20,7 +20,7 @@ static void say(struct buf *why, const char *fmt, ...)
     buf_raw(why, text, strlen(text));
 }
 
-/* The owner has chosen this mode for that disk. */
+/* Returns true if the owner has accepted the cache mode that the running disk has. */
 static bool is_chosen(const struct domain *d, const struct domain_disk *now)
 {
     for (size_t i = 0; i < d->n_disks; i++) {

@@ -1,6 +1,6 @@
 /*
- * restart.h - what runs of a VM is compared with its definition: whether it has to start anew to be as
- * defined.
+ * restart.h - compares a running VM with its definition, to find differences that only a restart can
+ * remove.
  */
 #ifndef CLUSTERD_DOMAIN_RESTART_H
 #define CLUSTERD_DOMAIN_RESTART_H
@@ -8,9 +8,10 @@
 #include "domain/domain.h"
 
 /*
- * Appends to `why` what only a restart mends, for people: one that was started without the cluster may write
- * through its host's page cache (C4), or without image locks (S8). d is the definition, whose owner may have
- * chosen the cache; now is the running domain. Whether it must not move live before that.
+ * Appends to `why` a message for each problem that only a restart fixes. A VM started outside the cluster
+ * may use the host's page cache (C4) or run without image locks (S8). d is the definition, whose owner may
+ * have accepted the cache mode, and `now` is the running domain. Returns true if there is such a problem,
+ * which also rules out live migration.
  */
 bool domain_needs_restart(const struct domain *d, const struct domain *now, struct buf *why);
 

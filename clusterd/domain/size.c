@@ -13,7 +13,7 @@
 #include "domain/xml_read.h"
 
 #define X(text)     ((const xmlChar *)(text))
-#define NUMBER_SIZE 32 /* of a number's text, with the NUL */
+#define NUMBER_SIZE 32 /* buffer for a number, including the NUL */
 #define MIB         (UINT64_C(1) << 20)
 
 static const struct {
@@ -77,7 +77,7 @@ bool size_memory(const char *text, uint64_t *mib)
     return true;
 }
 
-/* ---- what there is ---- */
+/* ---- reading the sizes ---- */
 
 static uint64_t number_of(const xmlNode *n, const char *attribute)
 {
@@ -138,7 +138,7 @@ static void put_mib(xmlNode *n, uint64_t mib)
     }
 }
 
-/* The element of the root, made behind another one where there is none. */
+/* Returns the root's child element `name`. If it is missing, creates it after the element `before`. */
 static xmlNode *need_child(struct domain *d, const char *name, xmlNode *before)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *n = xml_child(root, name, true);
@@ -149,7 +149,8 @@ static xmlNode *need_child(struct domain *d, const char *name, xmlNode *before)
     return n;
 }
 
-/* *cell: the only NUMA cell, or NULL. Several share memory and processors in a way that their owner chose. */
+/* Sets *cell to the only NUMA cell, or NULL. Refuses a VM with several cells, because only its owner can
+ * divide memory and vCPUs among them. */
 static int the_cell(const struct domain *d, xmlNode **cell, struct err *err)
 {
     xmlNode *cpu = xml_child(xmlDocGetRootElement(d->tree), "cpu", true);
@@ -199,9 +200,10 @@ int domain_set_memory(struct domain *d, uint64_t mib, struct err *err)
     return 0;
 }
 
-/* ---- processors ---- */
+/* ---- vCPUs ---- */
 
-/* Cores follow, for systems are licensed by socket; where that cannot be, each is a core of one socket. */
+/* Adjusts the number of cores, because operating systems are licensed per socket. If the vCPUs do not
+ * divide evenly, all become cores of one socket. */
 static void fit_topology(xmlNode *topology, uint32_t cpus)
 {
     static const char *const others[] = {"sockets", "dies", "threads"};
@@ -236,7 +238,7 @@ static void put_cpus(struct domain *d, uint32_t cpus, xmlNode *cell)
         (void)snprintf(range, sizeof range, cpus > 1 ? "0-%u" : "%u", cpus - 1);
         (void)xmlSetProp(cell, X("cpus"), X(range));
     }
-    if (each != NULL) { /* libvirt makes the list anew */
+    if (each != NULL) { /* libvirt regenerates the <vcpus> list */
         xmlUnlinkNode(each);
         xmlFreeNode(each);
     }

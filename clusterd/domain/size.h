@@ -1,6 +1,4 @@
-/*
- * size.h - how much memory and how many processors a domain has, and how both are changed.
- */
+/* size.h - reads and changes a domain's memory size and vCPU count. */
 #ifndef CLUSTERD_DOMAIN_SIZE_H
 #define CLUSTERD_DOMAIN_SIZE_H
 
@@ -8,28 +6,29 @@
 
 #include "domain/domain.h"
 
-#define SIZE_MEMORY_MIB_MAX (UINT64_C(64) << 20) /* 64 TiB; beyond it is a slip of the pen */
+#define SIZE_MEMORY_MIB_MAX (UINT64_C(64) << 20) /* 64 TiB; anything larger is a typo */
 #define SIZE_CPUS_MAX       4096
 
-/* Each as libvirt counts it: what the guest may have at most, and what it has of that now. */
+/* The maximum and current amounts, as libvirt defines them. */
 struct domain_size {
     uint64_t memory_mib, current_mib; /* rounded up */
     uint32_t cpus, current_cpus;
 };
 
-/* A whole number from 1 to max, or false. */
+/* Parses an integer from 1 to max. Returns false for any other text. */
 bool size_number(const char *text, uint64_t max, uint64_t *out);
-/* How many bytes libvirt's unit has ("": KiB); 0: there is none of this name. */
+/* Returns the number of bytes in a libvirt memory unit ("" means KiB), or 0 for an unknown unit. */
 uint64_t size_unit(const char *unit);
-/* What people write: "4G", "4GiB", "4096M", or MiB without a unit. False: it is no amount of memory. */
+/* Parses a memory size as users write it: "4G", "4GiB", "4096M", or MiB without a unit. Returns false if
+ * it is invalid. */
 bool size_memory(const char *text, uint64_t *mib);
 
-/* What a domain that was admitted has. */
+/* Returns the sizes of a domain that has passed domain_admit(). */
 struct domain_size domain_size(const struct domain *d);
 /*
- * Give a domain so much. What it may have at most changes only where that is less, or where it has no room
- * above what it has now; what belongs together stays so (<currentMemory>, <maxMemory>, NUMA cell, topology).
- * After it the caller calls domain_renew(). 0, or RC_REFUSED with what to do.
+ * Set the domain's memory size or vCPU count. The maximum changes only if it is too small, or if it equals
+ * the current amount. Related elements are kept consistent: <currentMemory>, <maxMemory>, the NUMA cell
+ * and the topology. Both return 0, or RC_REFUSED with a hint. The caller must then call domain_renew().
  */
 int domain_set_memory(struct domain *d, uint64_t mib, struct err *err);
 int domain_set_cpus(struct domain *d, uint32_t cpus, struct err *err);

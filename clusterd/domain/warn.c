@@ -70,16 +70,17 @@ static void warn_formats(struct domain_vm *vm)
     }
 }
 
-/* ---- what two VMs must not share ---- */
+/* ---- MAC addresses and disks shared with other VMs ---- */
 
-/* Returns false for the VM's own stored definition. */
+/* Parses another VM's definition. Returns false if that fails, or if it is this VM's own stored
+ * definition. */
 static bool load_other(const struct domain_vm *vm, const char *xml, struct domain *other)
 {
     return domain_load(xml, strlen(xml), "the domain XML", other, NULL) == 0 &&
            strcmp(other->name, vm->name) != 0;
 }
 
-/* Whether one of the first n devices has the address. */
+/* Returns true if one of the domain's first n devices has this MAC address. */
 static bool has_mac(const struct domain *d, size_t n, const char *mac)
 {
     char own[MAC_SIZE];
@@ -153,7 +154,7 @@ static void warn_shared_disks(struct domain_vm *vm, const struct admission *in, 
     }
 }
 
-/* A quick test, because parsing thousands of definitions would block the daemon for seconds. */
+/* A quick text search, because parsing thousands of definitions would block the daemon for seconds. */
 static bool may_share_disk(const struct domain_vm *vm, const char *other)
 {
     const char *arguments = strstr(other, "commandline");
@@ -161,7 +162,7 @@ static bool may_share_disk(const struct domain_vm *vm, const char *other)
     for (unsigned i = 0; arguments != NULL && i < vm->disks; i++) {
         const char *slash = strrchr(vm->disk[i].path, '/'), *file = slash != NULL ? slash : vm->disk[i].path;
 
-        if (strpbrk(file, ",&<>'\"") != NULL /* escaped there */ || strstr(arguments, file) != NULL) {
+        if (strpbrk(file, ",&<>'\"") != NULL /* may be escaped */ || strstr(arguments, file) != NULL) {
             return true;
         }
     }

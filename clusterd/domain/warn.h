@@ -8,15 +8,15 @@
 
 #include "domain/admit.h"
 
-/* Why QEMU can neither migrate nor save a VM with an image in this format; NULL if it can. */
+/* Returns why QEMU can neither migrate nor save a VM with an image in this format, or NULL if it can. */
 const char *format_blocks_migration(const char *format);
-/* The same for the first such image that the domain XML names. */
+/* Returns format_blocks_migration()'s reason for the first such image in the domain XML, or NULL. */
 const char *domain_format_blocks_migration(const struct domain *d);
 
 /* Warns about image formats, disks in <qemu:commandline>, and MAC addresses or disks that the VM shares with
  * one of in->other. */
 void domain_warn(struct domain_vm *vm, const struct admission *in);
-/* The warning about a MAC address that the VM named `other` also has. */
+/* Appends the warning about a MAC address that the VM named `other` also has. */
 void domain_warn_mac(const char *vm, const char *mac, const char *other, struct buf *said);
 
 #endif

@@ -7,14 +7,14 @@
 #define BLANKS  " \t\r\n"
 #define X(text) ((const xmlChar *)(text))
 
-/* ---- where the elements are ---- */
+/* ---- locating the elements in the text ---- */
 
 static bool begins(const char *p, const char *end, const char *mark)
 {
     return (size_t)(end - p) >= strlen(mark) && memcmp(p, mark, strlen(mark)) == 0;
 }
 
-/* Behind the next `mark`, or NULL. */
+/* Returns the position after the next occurrence of `mark`, or NULL. */
 static const char *behind(const char *p, const char *end, const char *mark)
 {
     const char *found = memmem(p, (size_t)(end - p), mark, strlen(mark));
@@ -22,7 +22,8 @@ static const char *behind(const char *p, const char *end, const char *mark)
     return found ? found + strlen(mark) : NULL;
 }
 
-/* Behind a tag, whose values may have a '>' in them. */
+/* Returns the position after a tag, whose attribute values may contain '>'. Returns NULL if the tag is
+ * unterminated. */
 static const char *behind_tag(const char *p, const char *end)
 {
     char quote = '\0';
@@ -62,7 +63,7 @@ const char *xml_behind_markup(const char *p, const char *end, unsigned *depth)
     return p;
 }
 
-/* Room for one more behind n items, or NULL. */
+/* Grows an array of n items to hold one more. Returns the array, or NULL if out of memory. */
 static void *room(struct xml_edit *e, void *items, size_t n, size_t size)
 {
     void *more = (n & (n - 1)) != 0 ? items : realloc(items, (n > 0 ? 2 * n : 1) * size);
@@ -81,7 +82,7 @@ static void add_place(struct xml_edit *e, size_t begin, size_t inner)
     }
 }
 
-/* The last element that is still open ends with the tag at [close, end). */
+/* Records the end tag at [close, end) for the innermost open element. */
 static void end_place(struct xml_edit *e, size_t close, size_t end)
 {
     for (size_t i = e->places; i-- > 0;) {
@@ -128,7 +129,7 @@ void xml_edit_fini(struct xml_edit *e)
     *e = (struct xml_edit){.text = NULL};
 }
 
-/* The next element in the document's order, or NULL. */
+/* Returns the next element in document order, or NULL. */
 static const xmlNode *following(const xmlNode *n)
 {
     const xmlNode *next = n->type == XML_ELEMENT_NODE ? n->children : NULL;
@@ -141,7 +142,8 @@ static const xmlNode *following(const xmlNode *n)
     return next == NULL || next->type == XML_ELEMENT_NODE ? next : following(next);
 }
 
-/* Where an element of the text's tree is; NULL, and e has failed: it is in another one. */
+/* Returns the element's position in the text. If the tree does not match the text, returns NULL and sets
+ * e->failed. */
 static const struct xml_place *place_of(struct xml_edit *e, const xmlNode *element)
 {
     size_t i = 0;
@@ -155,14 +157,15 @@ static const struct xml_place *place_of(struct xml_edit *e, const xmlNode *eleme
     return NULL;
 }
 
-/* ---- elements as text, as libvirt writes them ---- */
+/* ---- writing elements in libvirt's style ---- */
 
 static void put(struct buf *b, const char *text)
 {
     buf_raw(b, text, strlen(text));
 }
 
-/* Beyond ASCII as numbers: the text's encoding does not matter. */
+/* Writes escaped text. Non-ASCII characters become numeric references, so that the document's encoding
+ * does not matter. */
 static void put_escaped(struct buf *b, const char *text)
 {
     while (*text != '\0') {
@@ -170,7 +173,7 @@ static void put_escaped(struct buf *b, const char *text)
         char number[16];
 
         if (c < 0) {
-            return; /* libxml2 has no such texts */
+            return; /* invalid UTF-8, which libxml2 never produces */
         }
         if (strchr("<>&'\"", c) != NULL || c > '~' || (c < ' ' && c != '\n')) {
             (void)snprintf(number, sizeof number, "&#%d;", c);
@@ -218,9 +221,10 @@ static void put_element(struct buf *b, const xmlNode *n, unsigned depth)
     put(b, ">");
 }
 
-/* ---- changes ---- */
+/* ---- queuing and applying edits ---- */
 
-/* Where the text at [from, to) is to be replaced. NULL, and e has failed: out of memory. */
+/* Queues a replacement of the text at [from, to), and returns the buffer for the new text. If out of
+ * memory, returns NULL and sets e->failed. */
 static struct buf *change(struct xml_edit *e, size_t from, size_t to)
 {
     struct xml_change *all = room(e, e->change, e->changes, sizeof *all);
@@ -238,7 +242,7 @@ static struct buf *change(struct xml_edit *e, size_t from, size_t to)
     return &all[i].with;
 }
 
-#define DEPTH_MAX 64 /* of what is copied */
+#define DEPTH_MAX 64 /* deepest nesting that is copied */
 
 void xml_edit_replace(struct xml_edit *e, const xmlNode *element, const xmlNode *with)
 {
@@ -250,7 +254,7 @@ void xml_edit_replace(struct xml_edit *e, const xmlNode *element, const xmlNode 
     }
 }
 
-/* Where the blanks before `at` begin. */
+/* Returns the offset at which the white space before `at` begins. */
 static size_t before_blanks(const struct xml_edit *e, size_t at)
 {
     while (at > 0 && strchr(BLANKS, e->text[at - 1]) != NULL) {
@@ -271,7 +275,7 @@ void xml_edit_remove(struct xml_edit *e, const xmlNode *element)
 void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *child)
 {
     const struct xml_place *at = place_of(e, parent), *first;
-    bool open = at != NULL && at->close != at->end; /* it has an end tag */
+    bool open = at != NULL && at->close != at->end; /* the parent has an end tag */
     size_t from = at == NULL ? 0 : open ? before_blanks(e, at->close) : at->end - 2, blanks;
     struct buf *b = at ? change(e, from, open ? from : at->end) : NULL;
 
@@ -279,7 +283,7 @@ void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *c
         return;
     }
     put(b, open ? "" : ">");
-    first = at + 1; /* its first child stands there, if it has any */
+    first = at + 1; /* the parent's first child, if it has one */
     if (first < e->place + e->places && first->begin < at->close) {
         blanks = before_blanks(e, first->begin);
         buf_raw(b, e->text + blanks, first->begin - blanks);
@@ -304,8 +308,8 @@ void xml_edit_behind(struct xml_edit *e, const xmlNode *element, const xmlNode *
     }
 }
 
-/* Finds an attribute in the start tag at [from, to): *from is where the blanks before it begin, *to its end.
- */
+/* Finds an attribute in the start tag at [*from, *to), and narrows that range to the attribute and the
+ * white space before it. */
 static bool find_attribute(const char *text, size_t *from, size_t *to, const char *name)
 {
     size_t at = *from + strcspn(text + *from, BLANKS "/>"), end = *to;
@@ -368,7 +372,7 @@ char *xml_edit_done(struct xml_edit *e)
         const struct xml_change *c = &e->change[i];
 
         if (c->from < at) {
-            continue; /* it is in what an earlier one has replaced */
+            continue; /* inside a range that an earlier edit replaced */
         }
         buf_raw(&b, e->text + at, c->from - at);
         buf_raw(&b, c->with.data, c->with.len);

@@ -1,8 +1,8 @@
 /*
- * xml_edit.h - changes in an XML text that leave every other byte as its owner wrote it.
+ * xml_edit.h - edits an XML text while preserving every other byte, including its formatting.
  *
- * The text is well-formed and has been read into a tree, whose elements name the places. Changes are noted,
- * and all made at the end; they may not overlap.
+ * The text must be well-formed and parsed into a tree, whose elements identify the places to edit. Edits
+ * are queued and then applied together by xml_edit_done(). They must not overlap.
  */
 #ifndef CLUSTERD_DOMAIN_XML_EDIT_H
 #define CLUSTERD_DOMAIN_XML_EDIT_H
@@ -13,8 +13,8 @@
 
 #include "common/buf.h"
 
-/* An element's start tag is at [begin, inner), its end tag at [close, end); one without an end tag has
- * inner = close = end. */
+/* An element's byte offsets: the start tag is at [begin, inner), and the end tag at [close, end). Without
+ * an end tag, inner = close = end. */
 struct xml_place {
     size_t begin, inner, close, end;
 };
@@ -22,40 +22,41 @@ struct xml_place {
 struct xml_edit {
     const char *text; /* borrowed */
     size_t len;
-    struct xml_place *place; /* owned; of all elements, in the document's order */
+    struct xml_place *place; /* owned; one per element, in document order */
     size_t places;
     struct xml_change {
-        size_t from, to; /* what is replaced */
+        size_t from, to; /* the byte range to replace */
         struct buf with; /* owned */
-    } * change;          /* owned; by place */
+    } * change;          /* owned; sorted by position */
     size_t changes;
-    bool failed; /* out of memory, or the text is not that of the tree */
+    bool failed; /* out of memory, or the text does not match the tree */
 };
 
-/* Initialises e in any case. */
+/* Initialises e for this text. On failure, sets e->failed; xml_edit_fini() is needed in any case. */
 void xml_edit_init(struct xml_edit *e, const char *text, size_t len);
 void xml_edit_fini(struct xml_edit *e);
 
-/* The element becomes a copy of `with`, which may be of another document. */
+/* Replaces the element with a copy of `with`, which may belong to another document. */
 void xml_edit_replace(struct xml_edit *e, const xmlNode *element, const xmlNode *with);
-/* It goes, with the blanks before it. */
+/* Removes the element and the white space before it. */
 void xml_edit_remove(struct xml_edit *e, const xmlNode *element);
-/* The parent gets a copy of `child` behind its last element. */
+/* Appends a copy of `child` after the parent's last child. */
 void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *child);
-/* A copy of `with` comes to stand behind the element. */
+/* Inserts a copy of `with` after the element. */
 void xml_edit_behind(struct xml_edit *e, const xmlNode *element, const xmlNode *with);
-/* An attribute gets a value, and is made where it is missing; NULL: it goes. */
+/* Sets an attribute, adding it if necessary. A NULL value removes the attribute. */
 void xml_edit_attribute(struct xml_edit *e, const xmlNode *element, const char *name, const char *value);
-/* An element that has no others in it gets a text. */
+/* Sets the text of an element that has no child elements. */
 void xml_edit_content(struct xml_edit *e, const xmlNode *element, const char *text);
 
-/* The new text (owned by the caller), or NULL: out of memory. */
+/* Applies the edits and returns the new text, which the caller frees. Returns NULL if an edit failed or
+ * memory ran out. */
 char *xml_edit_done(struct xml_edit *e);
 
-/* Takes an element out of its tree, with the blanks before it, and frees it. */
+/* Removes an element from its tree, along with its indentation, and frees it. */
 void xml_drop(xmlNode *n);
-/* Behind the markup (tag, comment, …) that begins at p, or NULL: it does not end, or is a DOCTYPE. depth
- * counts the elements that are open then. */
+/* Returns the position after the markup (tag, comment, …) that starts at p, or NULL if it is unterminated
+ * or a DOCTYPE. Updates *depth, the number of open elements. */
 const char *xml_behind_markup(const char *p, const char *end, unsigned *depth);
 
 #endif
