@@ -87,7 +87,7 @@ void inspect_witness(struct json_object *request, struct json_object *facts);
 void inspect_timing(struct json_object *request, struct json_object *facts);
 void inspect_available(struct json_object *request, struct json_object *facts);
 
-/* Counts the images below a directory that other users can read, grouped by cause: {"mode" or "owner":
+/* Counts the images in a directory tree that other users can read, grouped by cause: {"mode" or "owner":
  * {"files": COUNT, "example": PATH, "uid": the example's owner}}. The search stops after 2 s. The caller
  * owns the result. */
 struct json_object *inspect_exposure(const char *volume);

@@ -39,7 +39,7 @@
 #define VOLUMES     "/var/lib/clusterd/volumes/"
 #define LOOK_MS     8000
 #define MOUNTS_MAX  64
-#define WRITES      20 /* or as many as fit into WRITES_US */
+#define WRITES      20 /* timed test writes; fewer if they exceed WRITES_US */
 #define WRITES_US   1500000
 #define WRITE_BYTES 4096
 #define STAMP_MAX   400
