@@ -14,9 +14,9 @@
 #include "replica/delta/delta_format.h"
 
 #define SIZE_MAX_DISK (UINT64_C(1) << 56)
-#define CHUNK         (1u << 20) /* read or written at once; more than any record */
+#define CHUNK         (1u << 20) /* I/O buffer size; larger than any record */
 
-/* ---- the head ---- */
+/* ---- the header ---- */
 
 static struct hash sum_of(const void *data, size_t len)
 {
@@ -53,7 +53,8 @@ void delta_put_head(struct buf *b, const struct delta_head *h)
     buf_u64(b, sum.hi);
 }
 
-/* How long the head is that begins so; 0: this is none of ours. *version: as it says. */
+/* Returns the header's total length and sets *version. Returns 0 if the prefix is not that of a delta
+ * file. */
 static size_t delta_head_length(const uint8_t prefix[DELTA_PREFIX], uint32_t *version)
 {
     struct rd r;
@@ -67,7 +68,7 @@ static size_t delta_head_length(const uint8_t prefix[DELTA_PREFIX], uint32_t *ve
     return memcmp(magic, DELTA_MAGIC, sizeof magic) == 0 && len <= DELTA_HEAD_MAX ? len : 0;
 }
 
-/* It becomes a part of a file's name at the target. */
+/* Validates a disk name, which becomes part of a file name at the target. */
 static bool is_name(const char *s)
 {
     if (*s == '\0' || *s == '.') {
@@ -101,7 +102,7 @@ static bool get_flag(struct rd *r, bool *out)
     return v <= 1;
 }
 
-/* False: the head is damaged, or says what cannot be. */
+/* Decodes the header. Returns false if it is damaged or has invalid values. */
 static bool delta_get_head(const void *data, size_t len, struct delta_head *h)
 {
     struct hash is = sum_of(data, len - DELTA_SUM), sum;
@@ -171,7 +172,7 @@ static void delta_get_record(const uint8_t bytes[DELTA_RECORD], struct delta_rec
     out->sum = rd_u64(&r);
 }
 
-/* data: what follows the record, as many bytes as it says. */
+/* Verifies a record's checksum. `data` holds the stored bytes that follow the record. */
 static bool delta_is_sound(const uint8_t bytes[DELTA_RECORD], const void *data)
 {
     struct delta_record r;
@@ -189,18 +190,18 @@ uint64_t delta_chain(uint64_t chain, uint64_t sum)
 
 /* ---- writing ---- */
 
-#define LEVEL 1 /* the line is slow, but so are a hundred VMs that share a core */
+#define LEVEL 1 /* the fastest zstd level: many VMs may share one CPU core */
 
 struct delta_writer {
     int fd;
-    off_t head_at, at; /* where the head stands, and where the next chunk comes */
+    off_t head_at, at; /* file offsets of the header and of the next chunk */
     struct delta_head head;
-    struct buf out; /* not written yet */
+    struct buf out; /* buffered output */
     ZSTD_CCtx *zstd;
-    char *packed; /* room for a block */
+    char *packed; /* buffer for one compressed block */
     size_t packed_size;
     uint64_t records, chain, changed;
-    unsigned disk; /* the next extent begins there or behind */
+    unsigned disk; /* with offset: the earliest position of the next extent */
     uint64_t offset;
 };
 
@@ -362,18 +363,18 @@ int delta_end(struct delta_writer *w, bool last, struct err *e)
 
 /* ---- reading ---- */
 
-/* Reads a delta that somebody else may have made, and believes nothing before it is proven. */
+/* A reader treats its input as untrusted, and validates everything before use. */
 
 struct delta_reader {
     int fd;
     struct delta_head head;
-    uint8_t *in; /* CHUNK bytes, of which [from, to) are not used yet */
+    uint8_t *in; /* CHUNK bytes, of which [from, to) are unread */
     size_t from, to;
-    off_t at; /* of the next chunk */
+    off_t at; /* file offset of the next chunk */
     ZSTD_DCtx *zstd;
     uint8_t *block;
     uint64_t records, chain;
-    unsigned disk; /* the next extent begins there or behind */
+    unsigned disk; /* with offset: the earliest position of the next extent */
     uint64_t offset;
 };
 
@@ -383,7 +384,8 @@ static int damaged(const struct delta_reader *r, const char *how, struct err *e)
                    (unsigned long long)r->records);
 }
 
-/* So many bytes of the file at r->in + r->from; fewer: *have. */
+/* Buffers `want` bytes at r->in + r->from. *have is the number available, which is less only at the end of
+ * the file. */
 static int fill(struct delta_reader *r, size_t want, size_t *have, struct err *e)
 {
     if (r->to - r->from < want) {
@@ -467,7 +469,7 @@ int delta_open(struct delta_reader **out, int fd, struct delta_head *head, struc
     return RC_OK;
 }
 
-/* What a record says before the bytes that follow it are looked at. */
+/* Validates a record's fields, before its data is read. */
 static bool is_possible(const struct delta_reader *r, const struct delta_record *x)
 {
     uint64_t size = x->disk < r->head.disks ? r->head.disk[x->disk].size : 0;
@@ -488,7 +490,7 @@ static bool is_possible(const struct delta_reader *r, const struct delta_record 
     }
 }
 
-/* Behind the last record stands the sum of all, and nothing else. */
+/* Checks that the last record is followed by the overall checksum and nothing else. */
 static int check_end(struct delta_reader *r, struct err *e)
 {
     size_t have = 0;

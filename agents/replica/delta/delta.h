@@ -1,13 +1,13 @@
 /*
- * delta.h - what has changed on a VM's disks from one point in time to a later one: one file for all disks.
+ * delta.h - reads and writes delta files. A delta holds the changes to all of a VM's disks between two
+ * points.
  *
- * The same file waits in the source's spool, crosses the line, and lies at the target until it is applied:
- * docs/formats.md has its layout. Each record has a checksum, and the end has one of all of them. To apply
- * one twice does no harm.
+ * The same format is used in the source's spool, on the network, and at the target until the delta is
+ * applied; docs/formats.md describes it. Each record has a checksum, and the trailer has a checksum of
+ * them all. Applying a delta twice is harmless.
  *
- * A large one comes in parts, files of their own. They are applied in their order, for a later one may have
- * newer contents of a block that an earlier one has as well; and only with the last one is the replica at the
- * point, a single moment of all disks.
+ * A large delta is split into several files, called parts. They must be applied in order, because a later
+ * part may hold newer contents of the same block. The replica is consistent only after the last part.
  */
 #ifndef CLUSTERD_REPLICA_DELTA_H
 #define CLUSTERD_REPLICA_DELTA_H
@@ -24,56 +24,57 @@
 #define DELTA_XML_MAX   (64 * 1024)
 
 struct delta_disk {
-    char name[32]; /* the disk's target: vda; letters, digits, '-', '_' and '.', which is not the first */
-    uint64_t size; /* bytes that the guest sees */
+    char name[32]; /* such as vda; letters, digits, '-', '_' and '.' (not first) */
+    uint64_t size; /* virtual size in bytes */
 };
 
 struct delta_head {
-    uint64_t point; /* its number; they grow, and none is used twice */
-    uint64_t base;  /* the point that it builds upon; 0: nothing, all that it does not name are zeros */
+    uint64_t point; /* point numbers increase and are never reused */
+    uint64_t base;  /* the point that this delta applies to; 0: all-zero disks */
     int64_t time_ms;
     uint32_t part; /* 0, 1, … */
-    bool last;     /* of the parts */
-    bool quiesced; /* the guest had its file systems frozen */
+    bool last;     /* this is the last part */
+    bool quiesced; /* the guest's file systems were frozen */
     unsigned disks;
     struct delta_disk disk[DELTA_DISKS_MAX];
-    char xml[DELTA_XML_MAX]; /* the VM's definition; "": as at the base */
+    char xml[DELTA_XML_MAX]; /* the VM's definition, or "" if unchanged since the base */
 };
 
 struct delta_extent {
-    unsigned disk; /* index into the head's */
+    unsigned disk; /* index into delta_head.disk */
     uint64_t offset;
     uint32_t len; /* at most DELTA_BLOCK, unless zero */
     bool zero;
-    const void *data; /* until the next call; NULL when zero */
+    const void *data; /* valid until the next call; NULL if zero */
 };
 
 struct delta_writer;
 struct delta_reader;
 
-/* Writes behind what fd has; the caller makes it durable. */
+/* Starts a delta at the end of the file `fd`. The caller must sync the file afterwards. */
 int delta_begin(struct delta_writer **out, int fd, const struct delta_head *head, struct err *e);
 /*
- * len: at most DELTA_BLOCK. Zeros are found and cost nothing; the rest is compressed where that pays. Within
- * a file the extents come in their order: by disk, then by offset, none twice.
+ * Writes one extent of at most DELTA_BLOCK bytes. Zeros are detected and stored without data; other data
+ * is compressed if that saves space. Extents must be sorted by disk and then by offset, and must not
+ * overlap.
  */
 int delta_put(struct delta_writer *w, unsigned disk, uint64_t offset, const void *data, uint32_t len,
               struct err *e);
 int delta_put_zeros(struct delta_writer *w, unsigned disk, uint64_t offset, uint64_t len, struct err *e);
-/* What it has taken up so far in the file, and of the disks; there without the zeros. */
+/* Gets the file size so far (*stored), and the non-zero disk data that it represents (*changed). */
 void delta_size(const struct delta_writer *w, uint64_t *stored, uint64_t *changed);
-/* last: of the parts; it is known only now. Frees w, also after an error. */
+/* Writes the trailer and the header. `last` marks the last part. Frees w, even after an error. */
 int delta_end(struct delta_writer *w, bool last, struct err *e);
 void delta_abandon(struct delta_writer *w);
 
-/* RC_BAD_INPUT for whatever is not exactly what a writer makes; nothing that it says is believed before. */
+/* Opens a delta and validates its header. The input is untrusted: anything malformed gives RC_BAD_INPUT. */
 int delta_open(struct delta_reader **out, int fd, struct delta_head *head, struct err *e);
-/* 1 and *x; 0 at the sound end; or a negative code. */
+/* Returns 1 and the next extent in *x, 0 after a valid trailer, or a negative error code. */
 int delta_next(struct delta_reader *r, struct delta_extent *x, struct err *e);
 void delta_close(struct delta_reader *r);
 DEFINE_CLEANUP(cleanup_delta, struct delta_reader *, delta_close)
 #define AUTO_DELTA CLEANUP(cleanup_delta)
-/* Reads all of it: whether it is whole. */
+/* Reads the whole delta to check that it is complete and undamaged. */
 int delta_check(int fd, struct delta_head *head, struct err *e);
 
 #endif

@@ -1,8 +1,7 @@
 /*
- * delta_format.h - a delta in its file: the head, then records, the last of which is the end.
+ * delta_format.h - the layout of a delta file: a header, then records, the last of which is DELTA_END.
  *
- * The head is written last of all, into the place that was left for it: what a writer did not finish has
- * none.
+ * The header is written last, into space reserved for it. An unfinished file therefore has no header.
  */
 #ifndef CLUSTERD_REPLICA_DELTA_FORMAT_H
 #define CLUSTERD_REPLICA_DELTA_FORMAT_H
@@ -14,15 +13,15 @@
 #define DELTA_MAGIC   "clsdelta"
 #define DELTA_VERSION 1
 #define DELTA_PREFIX  16 /* magic, version, length of the rest */
-#define DELTA_SUM     16 /* behind the rest: XXH3's 128 bits of all before */
+#define DELTA_SUM     16 /* at the header's end: a 128-bit XXH3 of all preceding bytes */
 #define DELTA_HEAD_MAX                                                                                       \
     (DELTA_PREFIX + 64 + DELTA_DISKS_MAX * (4 + sizeof(((struct delta_disk *)0)->name) + 8) +                \
      DELTA_XML_MAX + DELTA_SUM)
 #define DELTA_RECORD  28
-#define DELTA_RUN_MAX (1u << 30) /* bytes of zeros in one record */
+#define DELTA_RUN_MAX (1u << 30) /* maximum run of zeros in one record, in bytes */
 
 enum delta_kind {
-    DELTA_END, /* offset: how many records there are; behind it stands the sum of their sums, and no more */
+    DELTA_END, /* offset is the record count; only the overall checksum follows */
     DELTA_ZEROS,
     DELTA_PLAIN,
     DELTA_ZSTD,
@@ -30,18 +29,18 @@ enum delta_kind {
 
 struct delta_record {
     uint8_t kind, disk;
-    uint32_t len;    /* of the disk */
-    uint32_t stored; /* bytes that follow */
+    uint32_t len;    /* length of the extent on the disk */
+    uint32_t stored; /* length of the data that follows the record */
     uint64_t offset;
-    uint64_t sum; /* XXH3 of what comes before it and of the bytes that follow */
+    uint64_t sum; /* XXH3 of the preceding fields and of the data */
 };
 
-/* The head as bytes; its length depends on the texts alone. */
+/* Encodes the header. Its length depends only on the strings in it. */
 void delta_put_head(struct buf *b, const struct delta_head *head);
 
-/* With the r->stored bytes that belong to it. Returns the sum, which r need not have. */
+/* Encodes a record and its r->stored bytes of data. Computes and returns the checksum; r->sum is ignored. */
 uint64_t delta_put_record(struct buf *b, const struct delta_record *r, const void *data);
-/* The sum of the sums, continued. */
+/* Adds a record's checksum to the running checksum of all records. */
 uint64_t delta_chain(uint64_t chain, uint64_t sum);
 
 #endif

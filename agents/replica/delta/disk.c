@@ -21,7 +21,7 @@ struct disk {
     char *path;
     uint64_t size;
     bool write;
-    /* the extent that was heard of last */
+    /* the last extent that qemu-nbd reported */
     uint64_t from, to;
     bool zero;
 };
@@ -40,8 +40,9 @@ static int fail(const struct disk *d, const char *what, struct err *e)
 }
 
 /*
- * It ends with us. Else one whose caller dies before it has connected would wait for ever, and hold the lock
- * of the images. ($0: our process, which may have died before that was said.)
+ * qemu-nbd must die with this process. Otherwise, if this process died before connecting, qemu-nbd would
+ * wait forever and hold the lock on the images. $0 is our pid: the test covers our death before setpriv
+ * took effect.
  */
 #define WITH_US "[ \"$PPID\" = \"$0\" ] && exec \"$@\""
 
@@ -130,7 +131,7 @@ uint64_t disk_size(const struct disk *d)
     return d->size;
 }
 
-/* The first extent of an answer is enough: the next question is for the one behind it. */
+/* Keeps only the first extent of a reply, because the next query starts where it ends. */
 static int heard(void *arg, const char *context, uint64_t offset, uint32_t *entries, size_t n, int *error)
 {
     struct disk *d = arg;
@@ -185,10 +186,10 @@ int disk_close(struct disk *d, struct err *e)
 
 /* ---- whole images ---- */
 
-#define CLUSTER_BITS  16 /* as large as a delta's blocks: nothing is read to be written */
+#define CLUSTER_BITS  16 /* matches DELTA_BLOCK, so writes need no read-modify-write */
 #define REFCOUNT_BITS 16
 
-/* qemu-img flushes what it writes; this does not rest on its cache mode. */
+/* Syncs the file explicitly, so that durability does not depend on qemu-img's cache mode. */
 int image_sync(const char *path, struct err *e)
 {
     AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -203,7 +204,7 @@ int image_make(const char *path, uint64_t size, const char *below, struct err *e
         .size = size, .version = 3, .cluster_bits = CLUSTER_BITS, .refcount_bits = REFCOUNT_BITS};
     int fd, rc;
 
-    (void)unlink(path); /* of a try that has not come to its end */
+    (void)unlink(path); /* left by an interrupted attempt */
     fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));

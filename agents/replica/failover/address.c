@@ -16,7 +16,7 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* The guest is no new one: cloud-init leaves its keys, users and name as they are. */
+/* The guest is already set up, so cloud-init must keep its SSH keys, users and host name. */
 static const char user_data[] = "#cloud-config\n"
                                 "ssh_deletekeys: false\n"
                                 "ssh_genkeytypes: []\n"
@@ -40,7 +40,7 @@ static void add(struct text *t, const char *fmt, ...)
     va_end(ap);
 }
 
-/* All of one kind, as a list of netplan's. */
+/* Appends all entries of one kind as a netplan list. */
 static void add_list(struct text *t, const char *address, enum guest_address_kind kind, const char *head,
                      const char *indent)
 {
@@ -55,7 +55,7 @@ static void add_list(struct text *t, const char *address, enum guest_address_kin
     }
 }
 
-/* cloud-init's version 2, which is netplan's. */
+/* Writes cloud-init's network configuration in version 2, which is netplan's format. */
 static void network_config(struct text *t, const char *mac, const char *address)
 {
     struct guest_address one;
@@ -84,7 +84,8 @@ static int make_disk(const char *path, const char *mac, const char *address, str
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     network_config(&network, mac, address);
-    add(&meta, "instance-id: clusterd-%lld\n", (long long)time(NULL)); /* another one: what follows is read */
+    add(&meta, "instance-id: clusterd-%lld\n",
+        (long long)time(NULL)); /* a new ID makes cloud-init apply the config */
     rc = fat_make(image, "CIDATA",
                   (const struct fat_file[]){
                       {"meta-data", meta.data}, {"user-data", user_data}, {"network-config", network.data}},
@@ -115,7 +116,8 @@ static void attribute(const xmlNode *n, const char *name, char out[64])
     xmlFree(value);
 }
 
-/* On the bus of the first disk, for which the guest has a driver; behind all others. */
+/* Adds the cloud-init disk after all other disks. It uses the first disk's bus, for which the guest has a
+ * driver. */
 static void add_disk(xmlNode *devices, const char *path)
 {
     xmlNode *disk = first(devices, "disk"), *n, *part;
@@ -163,20 +165,20 @@ char *address_give(const char *xml, const char *address, const char *path, struc
 
 /* ---- FAT images ---- */
 
-/* A floppy disk of 1.44 MB: boot sector, two tables of 9 sectors, a root folder of 14, then clusters of one
- * sector, the first of which has number 2. */
+/* The layout of a 1.44 MB floppy: the boot sector, two FATs of 9 sectors each, a root directory of 14
+ * sectors, then one-sector clusters numbered from 2. */
 #define TABLE_SECTORS 9
 #define ROOT          (1 + 2 * TABLE_SECTORS)
 #define ROOT_ENTRIES  224
 #define DATA          (ROOT + ROOT_ENTRIES * ENTRY / FAT_SECTOR)
 #define ENTRY         32
-#define PER_PART      13    /* characters of a long name in one entry */
-#define LAST          0xfff /* of a file's clusters */
+#define PER_PART      13    /* long name characters per directory entry */
+#define LAST          0xfff /* marks the last cluster of a file */
 
 struct fat {
     uint8_t *out;
-    unsigned entries; /* of the root folder */
-    unsigned cluster; /* the next that is free */
+    unsigned entries; /* used entries in the root directory */
+    unsigned cluster; /* the next free cluster */
 };
 
 static void put(uint8_t *at, unsigned bytes, uint32_t value)
@@ -186,7 +188,7 @@ static void put(uint8_t *at, unsigned bytes, uint32_t value)
     }
 }
 
-/* Filled up with blanks. */
+/* Writes a name padded with spaces. */
 static void put_name(uint8_t *at, unsigned width, const char *name)
 {
     for (unsigned i = 0; i < width; i++) {
@@ -196,10 +198,10 @@ static void put_name(uint8_t *at, unsigned width, const char *name)
 
 static void put_boot_sector(uint8_t *s, const char *label)
 {
-    put(s, 3, 0x903ceb); /* a jump, by which some know it */
+    put(s, 3, 0x903ceb); /* a jump instruction, which some drivers check */
     put_name(s + 3, 8, "MSDOS5.0");
     put(s + 11, 2, FAT_SECTOR);
-    s[13] = 1; /* sectors of a cluster */
+    s[13] = 1; /* sectors per cluster */
     put(s + 14, 2, 1);
     s[16] = 2;
     put(s + 17, 2, ROOT_ENTRIES);
@@ -209,13 +211,13 @@ static void put_boot_sector(uint8_t *s, const char *label)
     put(s + 24, 2, 18);
     put(s + 26, 2, 2);
     s[38] = 0x29;
-    put(s + 39, 4, 0x636c7573); /* any number */
+    put(s + 39, 4, 0x636c7573); /* arbitrary volume serial number */
     put_name(s + 43, 11, label);
     put_name(s + 54, 8, "FAT12");
     put(s + 510, 2, 0xaa55);
 }
 
-/* Twelve bits for each cluster, in both tables. */
+/* Sets a cluster's 12-bit entry in both FATs. */
 static void link_cluster(const struct fat *f, unsigned cluster, unsigned next)
 {
     for (unsigned table = 0; table < 2; table++) {
@@ -236,7 +238,7 @@ static uint8_t *add_entry(struct fat *f)
     return f->out + ROOT * FAT_SECTOR + ENTRY * f->entries++;
 }
 
-/* The long name's parts stand before the entry, the last part first. */
+/* Writes the long name entries, which precede the file's own entry in reverse order. */
 static void put_long_name(struct fat *f, const char *name, const uint8_t alias[11])
 {
     static const uint8_t places[PER_PART] = {1, 3, 5, 7, 9, 14, 16, 18, 20, 22, 24, 28, 30};
@@ -268,7 +270,7 @@ static void add_file(struct fat *f, const struct fat_file *file, unsigned number
     char alias[12];
     uint8_t *e;
 
-    (void)snprintf(alias, sizeof alias, "FILE%u      ", number % 10); /* nobody reads it */
+    (void)snprintf(alias, sizeof alias, "FILE%u      ", number % 10); /* the unused 8.3 short name */
     put_long_name(f, file->name, (const uint8_t *)alias);
     e = add_entry(f);
     memcpy(e, alias, 11);

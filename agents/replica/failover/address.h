@@ -1,6 +1,6 @@
 /*
- * address.h - a guest gets another address at this site: by a small disk for cloud-init (its source NoCloud),
- * which the VM has from its failover on.
+ * address.h - gives a guest a different IP address at this site. At failover, the VM gets a small disk
+ * with a cloud-init configuration (the NoCloud data source).
  */
 #ifndef CLUSTERD_REPLICA_ADDRESS_H
 #define CLUSTERD_REPLICA_ADDRESS_H
@@ -11,27 +11,29 @@
 #include "common/err.h"
 
 /*
- * Makes the disk, in the file `path`, and adds it to the definition. address: as common/guest_address.h has
- * it; it goes to the VM's first network card. The new text is owned by the caller; NULL: err says why.
+ * Creates the cloud-init disk at `path` and adds it to the definition. `address` has the format of
+ * common/guest_address.h, and applies to the VM's first network interface. Returns the new XML, owned by
+ * the caller, or NULL with err set.
  */
 char *address_give(const char *xml, const char *address, const char *path, struct err *err);
 
 /* ---- FAT images ---- */
 
-/* A few small files as a FAT file system, which any guest can read. */
+/* Builds a FAT file system with a few small files. Every guest can read FAT. */
 
 #define FAT_SECTOR    512
-#define FAT_SECTORS   2880 /* of a floppy disk: the geometry that no driver gets wrong */
+#define FAT_SECTORS   2880 /* a 1.44 MB floppy, whose geometry every driver supports */
 #define FAT_BYTES     ((size_t)FAT_SECTOR * FAT_SECTORS)
 #define FAT_FILES_MAX 8
 #define FAT_NAME_MAX  26
 
 struct fat_file {
-    const char *name; /* of letters, digits, '.' and '-', at most FAT_NAME_MAX */
+    const char *name; /* letters, digits, '.' and '-'; at most FAT_NAME_MAX */
     const char *text;
 };
 
-/* label: at most 11 capital letters. All of them fit, or this is a mistake of the caller: -1. */
+/* Builds the image. `label` has at most 11 uppercase letters. Returns 0, or -1 if the label or files do
+ * not fit. */
 int fat_make(uint8_t out[FAT_BYTES], const char *label, const struct fat_file *file, unsigned files);
 
 #endif

@@ -22,21 +22,21 @@
 
 #define UUID_LENGTH 36
 #define CONSOLE     "console.log"
-#define CONSOLE_MAX (4u << 20) /* virtlogd begins a new file before that */
-#define END_LOOKS   60         /* until the copy has ended */
+#define CONSOLE_MAX (4u << 20) /* virtlogd rotates the log before this size */
+#define END_LOOKS   60         /* checks while waiting for the test VM to stop */
 #define PATH        4096
 
-/* A copy, and the replica that it is of. */
+/* A test copy and the replica that it is made from. */
 struct copy {
     const struct boot_tester *p;
     const struct work_site *site;
     char replica[PATH], folder[PATH];
-    char name[NAME_SIZE]; /* of the VM */
+    char name[NAME_SIZE]; /* of the test VM */
 };
 
-/* ---- which one ---- */
+/* ---- choosing a replica ---- */
 
-/* entry: NAME-UUID, as the folder of the replica is called. */
+/* Fills `c` for the replica directory `entry`, which is named NAME-UUID. Returns false for other names. */
 static bool copy_of(struct copy *c, const struct boot_tester *p, const struct work_site *site,
                     const char *entry)
 {
@@ -53,7 +53,7 @@ static bool copy_of(struct copy *c, const struct boot_tester *p, const struct wo
            snprintf(c->folder, PATH, "%s/replica-proofs/%s/%s", site->folder, site->name, entry) < PATH;
 }
 
-/* Something whole is there, and still received. */
+/* True if the replica has a complete recovery point and has not failed over. */
 static bool is_whole(const char *folder)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -76,7 +76,7 @@ static DIR *open_folder(const struct work_site *site, const char *what)
                                                                                           : NULL;
 }
 
-/* The one that is due for the longest time; false: none is. */
+/* Finds the replica whose test is most overdue. Returns false if none is due. */
 static bool find_due(const struct boot_tester *p, const struct work_site *site, struct copy *found)
 {
     int64_t first = realtime_ms() + 1;
@@ -99,7 +99,7 @@ static bool find_due(const struct boot_tester *p, const struct work_site *site, 
     return any;
 }
 
-/* ---- the copy as a VM of the cluster ---- */
+/* ---- the test VM in the cluster ---- */
 
 static int ask(const struct copy *c, const char *command, struct json_object *args,
                struct json_object **answer, struct err *e)
@@ -110,7 +110,8 @@ static int ask(const struct copy *c, const char *command, struct json_object *ar
     return c->p->daemon->call(c->p->daemon->ctx, command, args, answer != NULL ? answer : &any, e);
 }
 
-/* As `vm show` has it, owned by the caller; NULL: the cluster has none of that name that is ours. */
+/* Returns the output of `vm show` for the test VM, owned by the caller. Returns NULL if no VM of that name
+ * uses this test's images. */
 static struct json_object *show(const struct copy *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
@@ -144,7 +145,7 @@ static int add(const struct copy *c, const char *xml, struct err *e)
     return daemon_command(c->p->daemon, "vm add", args, e);
 }
 
-/* ---- its end ---- */
+/* ---- cleanup ---- */
 
 static void remove_console(const struct copy *c)
 {
@@ -168,7 +169,7 @@ static int end_vm(const struct copy *c, struct err *e)
     int rc = RC_OK;
 
     put_bool(args, "force", true);
-    if (vm != NULL) { /* where it is off already this is refused, and does no harm */
+    if (vm != NULL) { /* harmlessly refused if the VM is already stopped */
         (void)ask(c, "vm stop", json_object_get(args), NULL, NULL);
     }
     for (unsigned i = 0; vm != NULL && i < END_LOOKS; i++) {
@@ -187,7 +188,7 @@ static int end_vm(const struct copy *c, struct err *e)
     return vm == NULL || rc == RC_OK ? RC_OK : err_set(e, rc, "cannot stop and remove test VM '%s'", c->name);
 }
 
-/* Nothing of it is left. */
+/* Removes the test VM and all its files. */
 static int end_copy(const struct copy *c, struct err *e)
 {
     struct store s;
@@ -210,7 +211,7 @@ static int end_copy(const struct copy *c, struct err *e)
     return rc;
 }
 
-/* Of a process that was killed, or of another node that did this before. */
+/* Removes test copies left by a killed process, or by another node that ran the tests before. */
 static int end_leftovers(const struct boot_tester *p, const struct work_site *site, struct err *e)
 {
     AUTO_CLOSEDIR DIR *d = open_folder(site, "replica-proofs");
@@ -224,7 +225,7 @@ static int end_leftovers(const struct boot_tester *p, const struct work_site *si
     return rc;
 }
 
-/* ---- does it come up? ---- */
+/* ---- watching the boot ---- */
 
 static int begin_copy(const struct copy *c, struct err *e)
 {
@@ -246,8 +247,8 @@ static int begin_copy(const struct copy *c, struct err *e)
     return rc;
 }
 
-/* The end of what its console has said, without what terminals alone understand. Whether somebody can log in.
- */
+/* Returns true if the console shows a login prompt. `last` receives the last line, without control
+ * characters. */
 static bool read_console(const struct copy *c, char last[200])
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -262,7 +263,7 @@ static bool read_console(const struct copy *c, char last[200])
         for (size_t i = 0; i < b.len; i++) {
             bool end = b.data[i] == '\n' || b.data[i] == '\r';
 
-            n = end && i + 1 < b.len && b.data[i + 1] >= ' ' ? 0 : n; /* another line */
+            n = end && i + 1 < b.len && b.data[i + 1] >= ' ' ? 0 : n; /* a new line begins */
             if (b.data[i] >= ' ' && b.data[i] < 0x7f && n < 199) {
                 last[n++] = (char)b.data[i];
                 last[n] = '\0';
@@ -272,7 +273,8 @@ static bool read_console(const struct copy *c, char last[200])
     return login;
 }
 
-/* Twice in a row: what waits for a moment only needs no room. */
+/* True if clusterd has disallowed boot tests twice in a row. A brief wait by another VM does not abort the
+ * test. */
 static bool is_in_the_way(const struct copy *c, unsigned *times)
 {
     CLEANUP(work_fini) struct work w = {.sites = 0};
@@ -285,7 +287,7 @@ static bool is_in_the_way(const struct copy *c, unsigned *times)
     return *times > 1;
 }
 
-/* It does not run (any more): what has come of it. */
+/* Records the result for a test VM that has stopped or never started. */
 static void judge_end(struct json_object *vm, bool ran, struct proof *proof)
 {
     const char *error = message_text(vm, "error");
@@ -302,7 +304,7 @@ static void judge_end(struct json_object *vm, bool ran, struct proof *proof)
     }
 }
 
-/* One look; true: it is known. */
+/* Checks the test VM once. Returns true if the result is now known. */
 static bool look(const struct copy *c, struct json_object *vm, bool *ran, struct proof *proof)
 {
     bool runs = strcmp(message_text(vm, "state"), "running") == 0;
@@ -371,7 +373,7 @@ static void try(const struct copy *c, struct proof *proof)
     proof->by[0] = proof->waits[0] = '\0';
     if (rc == RC_OK) {
         rc = ask(c, "vm start", json_object_new_object(), NULL, &e);
-        if (rc != RC_OK) { /* no room that it may take */
+        if (rc != RC_OK) { /* the cluster has no spare capacity */
             (void)snprintf(proof->waits, sizeof proof->waits, "%s", e.msg);
         } else {
             watch(c, proof);
@@ -389,7 +391,7 @@ static void try(const struct copy *c, struct proof *proof)
     }
 }
 
-/* ---- what clusterd hears ---- */
+/* ---- reporting to clusterd ---- */
 
 static void report(const struct boot_tester *p, const struct work_site *site)
 {
@@ -423,7 +425,8 @@ static void report(const struct boot_tester *p, const struct work_site *site)
     message_put_number(args, "unproven", unproven);
     message_put_number(args, "proven", (uint64_t)proven_ms);
     put_text(args, "text", text);
-    (void)daemon_command(p->daemon, "site report", args, NULL); /* the next proof says it again */
+    (void)daemon_command(p->daemon, "site report", args,
+                         NULL); /* if this fails, the next test reports again */
 }
 
 int boot_test_next(const struct boot_tester *p, const struct work_site *site, struct err *e)

@@ -1,10 +1,10 @@
 /*
- * boot_test.h - a replica is known to work: once a day a copy of it is started, until its guest says that it
- * is up, and then deleted.
+ * boot_test.h - verifies that replicas can boot. Once a day, a copy of each replica is started, watched
+ * until the guest has booted, and then deleted.
  *
- * The copy is a VM of the cluster, NAME-proof, so its room is found and counted as that of any other. It has
- * the lowest priority, no VM gives way to it, and it ends at once when one needs the room (work.h: prove).
- * It has no network at all, and writes to images of its own (H3).
+ * The copy is an ordinary cluster VM named NAME-proof, so placement and capacity accounting apply to it.
+ * It has the lowest priority, never displaces another VM, and is stopped immediately when the cluster
+ * needs the capacity (`prove` in work.h). It has no network, and writes only to its own images (H3).
  */
 #ifndef CLUSTERD_REPLICA_BOOT_TEST_H
 #define CLUSTERD_REPLICA_BOOT_TEST_H
@@ -12,19 +12,19 @@
 #include "replica/protocol/work.h"
 
 #define PROVE_EVERY_MS 86400000
-#define PROVE_AGAIN_MS 3600000 /* after one that did not come up, or could not be tried */
-#define PROVE_LOOKS    300     /* at the copy, until it is to be up */
-#define PROVE_LOOK_S   2       /* between two */
+#define PROVE_AGAIN_MS 3600000 /* retry interval after a failed or postponed test */
+#define PROVE_LOOKS    300     /* number of checks before the boot counts as failed */
+#define PROVE_LOOK_S   2       /* seconds between two checks */
 
 struct boot_tester {
     const struct daemon *daemon;
-    void (*rest)(void); /* takes PROVE_LOOK_S seconds */
+    void (*rest)(void); /* sleeps for PROVE_LOOK_S seconds */
 };
 
 /*
- * Deletes what an earlier one has left of its copy; then tries the replica of this site that has waited the
- * longest, if one is due, and tells clusterd what has come of it. 1: one was tried; 0: none is due; or a
- * code, and e says what went wrong here.
+ * Deletes the leftovers of earlier tests. Then tests the most overdue replica from `site`, if any, and
+ * reports the result to clusterd. Returns 1 if a replica was tested, 0 if none is due, or an error code
+ * with e set.
  */
 int boot_test_next(const struct boot_tester *p, const struct work_site *site, struct err *e);
 

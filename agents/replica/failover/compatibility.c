@@ -24,7 +24,8 @@ static size_t count(const struct domain *d)
     return n;
 }
 
-/* Which of its own arguments for QEMU could change the machine: all but those that only watch it. */
+/* True if a custom QEMU option could change the virtual hardware. Only monitoring and logging options
+ * cannot. */
 static bool changes_machine(const xmlNode *argument)
 {
     static const char *const watch[] = {"-qmp", "-monitor", "-D", "-d", "-trace", "-msg"};
@@ -53,7 +54,8 @@ static bool has_arguments(const struct domain *d)
     return has;
 }
 
-/* What does not come along QEMU would miss in the saved memory. */
+/* Adds an error if a device or custom argument is not replicated, because QEMU could then not load the
+ * saved memory. */
 static void name_lost(const struct domain *was, const struct domain *is, struct errs *all)
 {
     const char *lost = has_arguments(was) ? "custom QEMU arguments" : "";

@@ -1,6 +1,6 @@
 /*
- * compatibility.h - whether a VM of another site could go on here with its memory (H1): asked before it is
- * stopped there.
+ * compatibility.h - checks whether a VM from another site could resume here from its saved memory (H1).
+ * The check runs before the VM is paused at that site.
  */
 #ifndef CLUSTERD_REPLICA_COMPATIBILITY_H
 #define CLUSTERD_REPLICA_COMPATIBILITY_H
@@ -11,10 +11,10 @@
 #include "replica/store/store.h"
 
 /*
- * By its newest definition and this host: devices that do not come along, the machine, the CPU, the networks.
- * networks: {OLD: NEW}, or NULL. Its changes are brought into the images as well, which has to be done
- * anyhow. *memory_mib: what it needs, for the caller to see where that is free. RC_REFUSED names all that
- * speaks against it.
+ * Checks the replica's newest definition against this host: devices that are not replicated, the machine
+ * type, the CPU and the networks. `networks` is {OLD: NEW} or NULL. Also applies pending deltas to the
+ * images, which the failover needs anyway. Sets *memory_mib to the VM's memory, so that the caller can
+ * check the capacity. With RC_REFUSED, e lists all obstacles.
  */
 int compatibility_check(struct store *s, struct json_object *networks, uint64_t *memory_mib, struct err *e);
 

@@ -26,9 +26,10 @@
 #include "replica/send/tasks.h"
 #include "volume/lvm.h"
 
-/* ---- the VM's own site ---- */
+/* ---- planned failover: the primary site ---- */
 
-/* The wishes that were answered, the last ones: each is seen again as long as it stands. */
+/* The most recently handled failover requests. The replica site lists each request again while it is
+ * pending. */
 struct answered {
     uint64_t wish[WISHES_MAX];
     unsigned next;
@@ -44,7 +45,7 @@ static bool is_answered(const struct answered *a, uint64_t wish)
     return false;
 }
 
-/* Why the VM stays, for the operator there. */
+/* Reports to the operator at the replica site why the failover request was refused. */
 static int refuse(struct sender *to, const struct wish *w, const struct err *why, struct err *e)
 {
     const struct work_vm *none = to->vm;
@@ -54,7 +55,7 @@ static int refuse(struct sender *to, const struct wish *w, const struct err *why
     int rc;
 
     (void)snprintf(vm.uuid, sizeof vm.uuid, "%.39s", w->uuid);
-    (void)snprintf(vm.name, sizeof vm.name, "%.39s", w->uuid); /* the other site finds it by that */
+    (void)snprintf(vm.name, sizeof vm.name, "%.39s", w->uuid); /* the replica site finds the VM by its UUID */
     (void)snprintf(text, sizeof text, "%.250s%s%.130s", why->msg, why->hint[0] != '\0' ? "; " : "",
                    why->hint);
     to->vm = &vm;
@@ -63,8 +64,8 @@ static int refuse(struct sender *to, const struct wish *w, const struct err *why
     return rc;
 }
 
-/* Without a quorum nothing can be promised, and nothing is said: another node may be able to, or soon this
- * one. */
+/* False for a temporary error, such as lost quorum. The request then stays unanswered, so that this or
+ * another node can handle it later. */
 static bool is_definite(int rc)
 {
     return rc != RC_NO_QUORUM && rc != RC_UNREACHABLE && rc != RC_TIMED_OUT && rc != RC_BUSY;
@@ -120,7 +121,7 @@ static void read_figures(const struct work_vm *vm, struct figures *f)
     figures_read(f, folder, false);
 }
 
-/* Since the moment of its newest point, in which it did already. */
+/* Returns how long the VM has been paused, counted from its newest point, when it was already paused. */
 static int64_t stands_still_ms(const struct work_vm *vm)
 {
     struct figures f;
@@ -131,13 +132,13 @@ static int64_t stands_still_ms(const struct work_vm *vm)
     return f.point_ms > 0 && ms > 0 ? ms : 0;
 }
 
-/* H1: its stop or save is over, and has failed. */
+/* True if the VM's stop or save has failed, so that it stays at this site (H1). */
 static bool stays(const struct work_vm *vm)
 {
     return (vm->running || vm->suspended) && !vm->busy;
 }
 
-/* For the operator there. */
+/* Returns a progress message for the operator at the replica site. */
 static const char *what_is_done(const struct work_vm *vm, bool whole)
 {
     if (stays(vm)) {
@@ -173,10 +174,11 @@ int switchover_report(struct sender *to, bool whole, enum given *said, struct er
 
     int rc = send_gift(to, &g, said, e);
 
-    return rc == RC_BUSY ? RC_OK : rc; /* it is being taken over, or its last changes are being stored */
+    return rc == RC_BUSY ? RC_OK : rc; /* busy: taking over, or storing the last changes */
 }
 
-/* The agent has waited for the cycle in which the VM stood still; without one the site lacks something. */
+/* Checks that a cycle completed while the VM was paused for this save. Otherwise the replica site lacks
+ * some writes. */
 static int check_still(const struct work_vm *vm, struct err *e)
 {
     struct figures f;
@@ -222,19 +224,19 @@ void switchover_drop_memory(const struct work_vm *vm)
         (void)unlink(path);
     }
     for (size_t i = 0; i < sizeof unfinished / sizeof *unfinished;
-         i++) { /* the host crashed during the save */
+         i++) { /* left if the host crashed during the save */
         (void)snprintf(path, sizeof path, "%.4096s/.clusterd/%s.save%s", vm->folder, vm->uuid, unfinished[i]);
         (void)unlink(path);
     }
 }
 
-/* ---- the memory of a VM that still runs ---- */
+/* ---- sending the memory of a running VM ---- */
 
-#define PRECOPY_TURN_MS 3000 /* then the disks get a cycle, so that little is left for the pause */
+#define PRECOPY_TURN_MS 3000 /* between disk cycles, which keep the final pause short */
 #define PRECOPY_POLL_MS 10
 #define SAVE_END_MS     10000
 
-/* Until the agent's result is committed, a cycle would only report that the VM is gone. */
+/* Waits until the save's result is committed. Before that, a cycle would only report that the VM is gone. */
 static void await_save_end(const struct sender *to)
 {
     int64_t until = monotonic_ms() + SAVE_END_MS;
@@ -248,7 +250,8 @@ static void await_save_end(const struct sender *to)
     }
 }
 
-/* H1: the other site has all disk writes of the paused VM. QEMU may now close its disks at any moment. */
+/* True if the replica site has all disk writes of the paused VM (H1). QEMU may then close its disks at any
+ * moment. */
 static bool is_flushed(const struct sender *to, const struct precopy_progress *p)
 {
     struct figures f;
@@ -257,7 +260,7 @@ static bool is_flushed(const struct sender *to, const struct precopy_progress *p
     return (uint64_t)f.still == p->tag;
 }
 
-/* Sends what the agent writes, until the disks need a cycle or the agent has ended. */
+/* Sends the save file as the agent writes it, until the disks need a cycle or the agent has finished. */
 static int send_growing(struct sender *to, struct precopy_progress *p, int fd, bool flushed, struct err *e)
 {
     int64_t until = monotonic_ms() + PRECOPY_TURN_MS;
@@ -305,10 +308,10 @@ int switchover_precopy(struct sender *to, struct cycle_news *news, struct err *e
     return rc;
 }
 
-/* ---- a move that the VM's own site begins: this side ---- */
+/* ---- migration started at the primary site: the primary site ---- */
 
 static bool is_quiet;
-static struct json_object *transcript; /* all that was */
+static struct json_object *transcript; /* all output of the replica site */
 
 static void show_output(const char *text)
 {
@@ -361,18 +364,18 @@ int switchover_move_main(void)
     return rc == RC_OK ? 0 : 1;
 }
 
-/* ---- a move that the VM's own site begins: the other side ---- */
+/* ---- migration started at the primary site: the replica site ---- */
 
-#define BEAT_MS   1000 /* so often something is said: else the line counts as dead */
+#define BEAT_MS   1000 /* keepalive interval, so the connection does not time out */
 #define LINE_SIZE 1024
-#define PROGRAM   "clusterctl: " /* what its errors begin with */
+#define PROGRAM   "clusterctl: " /* prefix of clusterctl's error messages */
 
 struct command {
     pid_t pid;
     int out;
-    char line[LINE_SIZE]; /* that has not ended yet */
+    char line[LINE_SIZE]; /* the incomplete last line of output */
     size_t len;
-    char error[400]; /* its last one */
+    char error[400]; /* the command's last error message */
 };
 
 static void exec_failover(const struct work_site *site, const struct request *q)
@@ -429,7 +432,7 @@ static int send_output(struct wire *wire, const char *text, bool came, struct er
     return wire_send(wire, m, NULL, e);
 }
 
-/* What has come of its words: each line is told. */
+/* Forwards each complete line of the command's output, and keeps error lines for the final reply. */
 static int forward_lines(struct command *c, struct wire *wire, struct err *e)
 {
     char *end;
@@ -446,11 +449,12 @@ static int forward_lines(struct command *c, struct wire *wire, struct err *e)
         c->len -= (size_t)(end + 1 - c->line);
         memmove(c->line, end + 1, c->len + 1);
     }
-    c->len = c->len == LINE_SIZE - 1 ? 0 : c->len; /* no line of ours is so long */
+    c->len = c->len == LINE_SIZE - 1 ? 0 : c->len; /* discard an overlong line */
     return rc;
 }
 
-/* Until the command has ended. The line's end ends it, and is no reason not to wait for that. */
+/* Forwards output until the command exits. If the connection fails, terminates the command and still waits
+ * for it. */
 static int forward_output(struct command *c, struct wire *wire, struct err *e)
 {
     struct pollfd p = {c->out, POLLIN, 0};
@@ -510,7 +514,7 @@ int switchover_serve_move(struct wire *wire, const struct work_site *site, const
 
 #define COPIED "old-disks-copied"
 
-/* It is off, and that site has taken it over: RC_OK. */
+/* Returns RC_OK if the VM is stopped here and `site` has taken it over. */
 static int check_theirs(struct json_object *vm, const char *uuid, const char *site, struct err *e)
 {
     struct json_object *replica = get_json(vm, "replica");
@@ -527,13 +531,14 @@ static int check_theirs(struct json_object *vm, const char *uuid, const char *si
                : RC_NOT_FOUND;
 }
 
-/* H1: nothing that it had written here is missing there. */
+/* True after a planned failover, in which the other site received all writes made here (H1). */
 static bool is_planned(struct json_object *vm)
 {
     return message_flag(get_json(vm, "replica"), "planned");
 }
 
-/* This cluster gives the VM up first: nobody starts it from images that are received. */
+/* Turns the images back into a replica. First removes the VM from this cluster, so that nothing can start
+ * it from images that are being written. */
 static int receive_again(const struct daemon *d, struct store *s, const char *name, struct json_object *vm,
                          struct err *e)
 {
@@ -549,14 +554,14 @@ static int receive_again(const struct daemon *d, struct store *s, const char *na
     return rc == RC_OK ? store_receive_again(s, e) : rc;
 }
 
-/* A disk that cannot be copied is sent as a whole. */
+/* Copies an old disk into the replica. Errors are ignored, because the disk is then sent in full. */
 static void copy_disk(struct store *s, const struct domain_disk *disk)
 {
     const char *format = disk->format[0] != '\0' ? disk->format : "raw";
     char url[NET_DISK_SIZE + 8];
     struct err e = ERR_INIT;
 
-    if (disk->dev[0] == '/') { /* D6: the logical volumes of a stopped VM are inactive */
+    if (disk->dev[0] == '/') { /* a stopped VM's logical volumes are inactive (D6) */
         bool activated = access(disk->dev, F_OK) < 0 && lvm_volume_is(disk->dev) &&
                          lvm_volume_activate(disk->dev, true, &e) == RC_OK;
 
@@ -587,8 +592,8 @@ static void copy_disks(struct store *s, const char *xml)
 }
 
 /*
- * That may take hours, so it goes on in a process of its own, which has the replica's lock as long; the other
- * site comes again. A file says that it was done.
+ * Starts copying the old disks. That can take hours, so it runs in a child process, which holds the
+ * replica's lock; the other site retries meanwhile. A marker file records completion.
  */
 static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
 {
@@ -626,7 +631,7 @@ int switchover_prepare_failback(const struct daemon *d, const struct work_site *
         s.limit = site->share;
         rc = s.state == STORE_RECEIVING ? begin_copy(&s, vm, e)
              : is_planned(vm)           ? receive_again(d, &s, q->name, vm, e)
-                                        : RC_NOT_FOUND; /* somebody may want what is here alone */
+                                        : RC_NOT_FOUND; /* the images may hold writes that exist only here */
     }
     return rc;
 }

@@ -1,4 +1,4 @@
-/* switchover.h - planned moves of a VM between sites, and back (H1). */
+/* switchover.h - planned failover of a VM between sites, and failback (H1). */
 #ifndef CLUSTERD_REPLICA_SWITCHOVER_H
 #define CLUSTERD_REPLICA_SWITCHOVER_H
 
@@ -8,69 +8,69 @@
 #include "replica/protocol/wire.h"
 #include "replica/protocol/work.h"
 
-/* ---- the VM's own site ---- */
+/* ---- planned failover: the primary site ---- */
 
 /*
- * The site that has the replicas of this one's VMs may want one for itself (H1).
+ * The replica site can request a planned failover of a VM (H1).
  *
- * Its operator types one command there. This side hears of it over a line that is open anyway, and clusterd
- * shuts the VM down. Then the last changes are sent, and with them that this site starts it no more.
+ * An operator runs one command at the replica site. The primary site receives the request over a permanent
+ * connection, and clusterd shuts the VM down. The replicator then sends the last changes, and confirms
+ * that the primary site will not start the VM again.
  */
 
-/* Hears which VMs are wanted, and has clusterd hand them over, until the line ends: then returns why. */
+/* Polls the replica site for failover requests and passes them to clusterd. Returns only when the
+ * connection fails. */
 int switchover_listen(struct sender *to, const struct daemon *daemon, struct err *e);
 /*
- * What has been done for the wish of to->vm is said there. whole: the other site has all that the VM has
- * written, which is off. *said: what becomes of it.
+ * Reports the progress of the failover of to->vm to the replica site. `whole` means that the VM is stopped
+ * and all its writes have been sent. *said receives the state of the request at the replica site.
  */
 int switchover_report(struct sender *to, bool whole, enum given *said, struct err *e);
 
-/* What the VM had in memory goes there; it is saved here, and all that it has written is there already. */
+/* Sends the VM's saved memory to the replica site, which must already have all of the VM's disk writes. */
 int switchover_send_memory(struct sender *to, struct err *e);
-/* cycle_run() for a VM that is being saved. In a live migration, it first sends some of the memory. */
+/* Replaces cycle_run() for a VM that is being saved. In a live migration, first sends part of the memory. */
 int switchover_precopy(struct sender *to, struct cycle_news *news, struct err *e);
-/* It was taken over there, so here it is of no use any more. */
+/* Deletes the VM's saved memory, which is obsolete after the replica site has taken the VM over. */
 void switchover_drop_memory(const struct work_vm *vm);
 
-/* ---- a move that the VM's own site begins: this side ---- */
+/* ---- migration started at the primary site: the primary site ---- */
+
+/* An operator at the primary site can migrate a VM, with its memory, to the replica site (H1). */
 
 /*
- * A VM goes to another site with its memory, because an operator here says so (H1).
- */
-
-/*
- * `replica go <REQUEST >ANSWER`, for clusterctl; both are a JSON object, as those of `replicas` are. {"work":
- * as clusterd answers `replica work`, "vm", "uuid", "site", "networks": "OLD=NEW,…", "dry", "live", "quiet"}:
- * has that site take the VM over, which has a replica there, and shows what is said there meanwhile. An
- * interrupt calls it off. 0: it runs there.
+ * Implements `replica go <REQUEST >ANSWER` for clusterctl. Both are JSON objects, as for `replicas`. The
+ * request is {"work": clusterd's answer to `replica work`, "vm", "uuid", "site", "networks": "OLD=NEW,…",
+ * "dry", "live", "quiet"}. Asks the replica site to take the VM over, and prints that site's output. An
+ * interrupt cancels the migration. Returns 0 if the VM runs at the replica site.
  */
 int switchover_move_main(void);
 
-/* ---- a move that the VM's own site begins: the other side ---- */
+/* ---- migration started at the primary site: the replica site ---- */
 
 /*
- * An operator of the other site moves a VM here (H1).
+ * An operator at the primary site migrates a VM to this site (H1).
  *
- * What does it is this site's own command, `clusterctl replica failover --live`, as if somebody had typed it
- * here: one way to take a VM over, by one set of rules. It lives as long as the line on which it was asked
- * for; whoever calls that off there ends it, and with it the wish for the VM. Once the VM is this site's, the
- * command goes on to its end by itself.
+ * The replicator runs `clusterctl replica failover --live` locally, so every failover follows the same
+ * code and rules. If the requesting connection closes, the command is terminated, which cancels the
+ * failover request. Once the VM belongs to this site, the command runs to completion regardless.
  */
 
-/* Runs it, and tells the other site all that it says; the last answer says that the VM has come. */
+/* Runs the failover command and forwards its output to the primary site. The last reply confirms the VM's
+ * arrival. */
 int switchover_serve_move(struct wire *wire, const struct work_site *site, const struct request *q,
                           struct err *e);
 
 /* ---- failback ---- */
 
-/* A VM that was this site's own, and was handed over to another one, comes back as a replica. */
+/* A VM that this site handed over to another site is replicated back here. */
 
 /*
- * The site sends the VM that q names, whose replica belongs into `folder`. What the VM has left here becomes
- * what the first copy is compared with, so that only differences are sent: its old disks are copied; or,
- * where it ran from a replica's images, these are received again, and this cluster gives up the VM.
- * RC_NOT_FOUND: that site has not taken it over; RC_BUSY: it is to come again, for that is not known yet, or
- * being done.
+ * Prepares `folder` to receive a replica of the VM in `q` from the site that took it over. The VM's old
+ * data serves as the base, so that only differences are sent. Either its old disks are copied or, if it
+ * ran from a replica's images, this cluster removes the VM and reuses those images. Returns RC_NOT_FOUND
+ * if that site has not taken the VM over. Returns RC_BUSY if the sender must retry, because the failover
+ * is not yet known here or the copy is in progress.
  */
 int switchover_prepare_failback(const struct daemon *d, const struct work_site *site, const struct request *q,
                                 const char *folder, struct err *e);

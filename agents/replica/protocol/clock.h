@@ -19,7 +19,7 @@ static inline int64_t monotonic_ms(void)
     return clock_ms(CLOCK_MONOTONIC);
 }
 
-/* Since 1970: for times that are stored or shown. */
+/* Wall-clock time since 1970, for times that are stored or shown. */
 static inline int64_t realtime_ms(void)
 {
     return clock_ms(CLOCK_REALTIME);

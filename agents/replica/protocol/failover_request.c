@@ -20,7 +20,7 @@
 #define FILE_MODE   0600
 #define SEEK_MS     (2 * WISH_BEAT_MS)
 #define UUID_LENGTH 36
-#define TEXT        64 /* "NUMBER MEMORY MOMENT" */
+#define TEXT        64 /* size of the contents, "NUMBER MEMORY TIMESTAMP" */
 
 static void folder_of(const char *site, char out[4096])
 {
@@ -32,7 +32,7 @@ static void path_of(const char *site, const char *uuid, const char *end, char ou
     (void)snprintf(out, 4096, "%.3900s" FOLDER "/%.40s%s", site, uuid, end);
 }
 
-/* ---- the command ---- */
+/* ---- used by the failover command ---- */
 
 int failover_request_refresh(const char *site, const struct wish *w, struct err *e)
 {
@@ -59,9 +59,9 @@ void failover_request_remove(const char *site, const char *uuid)
     (void)unlink(path);
 }
 
-/* ---- the line ---- */
+/* ---- used by the node that is connected to the primary site ---- */
 
-/* What the file has now; "": there is none. */
+/* Reads the request's file. The result is "" if the file does not exist. */
 static void look(const char *site, const char *uuid, char text[TEXT])
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -98,7 +98,8 @@ unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX])
     for (unsigned i = 0; i < n; i++) {
         look(site, out[i].uuid, now);
         if (now[0] != '\0' && strcmp(now, was[i]) != 0 &&
-            sscanf(now, "%" SCNu64 " %d", &out[i].number, &memory) == 2) { /* else its command has died */
+            sscanf(now, "%" SCNu64 " %d", &out[i].number, &memory) ==
+                2) { /* an unchanged file means a dead command */
             out[i].memory = wish_memory_of(memory);
             out[living++] = out[i];
         }
@@ -121,7 +122,7 @@ bool failover_request_is_active(const char *site, const char *uuid, long ms)
     return false;
 }
 
-/* ---- what is said ---- */
+/* ---- progress reports ---- */
 
 void failover_request_set_status(const char *site, const char *uuid, const char *text)
 {

@@ -1,10 +1,10 @@
 /*
- * failover_request.h - a VM of another site is wanted here (H1): how the operator's command, and the host
- * that the line leads to, hear of each other.
+ * failover_request.h - passes a failover request (H1) between the operator's command and the node that has
+ * the connection to the primary site.
  *
- * They meet in VOLUME/replicas/SITE/.wishes: the command writes the file UUID again and again as long as it
- * waits, and UUID.said has what the VM's own site says meanwhile. Neither decides anything: what counts is in
- * replica.json (store_wish()).
+ * Both use the directory VOLUME/replicas/SITE/.wishes. The command keeps rewriting the file UUID while it
+ * waits, and UUID.said holds the primary site's progress reports. Neither file is authoritative: the
+ * request itself is recorded in replica.json (store_wish()).
  */
 #ifndef CLUSTERD_REPLICA_FAILOVER_REQUEST_H
 #define CLUSTERD_REPLICA_FAILOVER_REQUEST_H
@@ -15,15 +15,15 @@
 
 #include "common/err.h"
 
-#define WISHES_MAX   64 /* that a site hears of at a time */
+#define WISHES_MAX   64 /* maximum requests reported to a site at a time */
 #define WISH_SAID    400
-#define WISH_BEAT_MS 500 /* so often the command writes at least */
+#define WISH_BEAT_MS 500 /* the command rewrites its file at least this often */
 
-/* What becomes of a running VM. Older versions read WISH_PRECOPY as WISH_MEMORY. */
+/* How a running VM is moved. Older versions read WISH_PRECOPY as WISH_MEMORY. */
 enum wish_memory {
     WISH_SHUTDOWN,
-    WISH_MEMORY,  /* it is paused, and comes with its memory */
-    WISH_PRECOPY, /* its memory is sent while it runs */
+    WISH_MEMORY,  /* paused, then sent with its memory */
+    WISH_PRECOPY, /* the memory is sent while the VM runs */
 };
 
 static inline enum wish_memory wish_memory_of(int number)
@@ -37,17 +37,19 @@ struct wish {
     enum wish_memory memory;
 };
 
-/* site: the folder …/replicas/SITE. */
+/* Rewrites the request's file, to show that the command is still waiting. `site` is the directory
+ * …/replicas/SITE. */
 int failover_request_refresh(const char *site, const struct wish *w, struct err *e);
 void failover_request_remove(const char *site, const char *uuid);
-/* Those whose command still waits; looks for about a second. */
+/* Lists the requests whose command is still waiting. Watches the files for about a second. */
 unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX]);
-/* Whether its command waits: it is looked for so long. */
+/* True if the VM's failover command is still waiting. Watches its file for up to `ms`. */
 bool failover_request_is_active(const char *site, const char *uuid, long ms);
 
-/* The VM's own site says something of it; or, with NULL, that it is still there. */
+/* Stores a progress report from the primary site. With NULL, only records that the site is still
+ * connected. */
 void failover_request_set_status(const char *site, const char *uuid, const char *text);
-/* What it has said, and when; 0: nothing yet. */
+/* Gets the primary site's last progress report and returns its time, or 0 if there is none yet. */
 int64_t failover_request_status(const char *site, const char *uuid, char text[WISH_SAID]);
 
 #endif

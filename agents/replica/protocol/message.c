@@ -7,9 +7,9 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 
-#define DEPTH_MAX 8 /* of the JSON */
+#define DEPTH_MAX 8 /* maximum JSON nesting */
 
-/* ---- to write ---- */
+/* ---- encoding ---- */
 
 struct json_object *message_new(const char *type)
 {
@@ -47,7 +47,7 @@ int message_error(struct json_object *m, struct err *e)
     return rc != RC_OK ? rc : RC_FAILED;
 }
 
-/* ---- to read ---- */
+/* ---- decoding ---- */
 
 const char *message_text(struct json_object *m, const char *key)
 {
@@ -111,11 +111,11 @@ int message_read(const void *text, size_t len, struct json_object **m, size_t *d
     return RC_OK;
 }
 
-/* ---- what is asked ---- */
+/* ---- requests ---- */
 
 static const struct kind_row {
     const char *type;
-    bool vm, disk; /* that it has to name */
+    bool vm, disk; /* whether the request must name a VM, or a disk */
 } kinds[] = {
     [REQUEST_HELLO] = {"hello", false, false},
     [REQUEST_STATE] = {"state", true, false},
@@ -130,7 +130,7 @@ static const struct kind_row {
     [REQUEST_MEMORY_PART] = {"memory-part", true, false},
 };
 
-/* As libvirt writes them: in lower case, so that each VM has one name for its folder. */
+/* Accepts only lower case, as libvirt writes UUIDs, so that each VM has exactly one directory name. */
 static bool is_uuid(const char *text)
 {
     if (strlen(text) != 36) {
@@ -161,7 +161,7 @@ static uint32_t small_number(struct json_object *m, const char *key)
     return n <= UINT32_MAX ? (uint32_t)n : UINT32_MAX;
 }
 
-/* What is for people may have been cut in the middle of a letter: it is shown, and means nothing. */
+/* Truncation may split a UTF-8 character in r->text. That is harmless, because the text is only displayed. */
 static void read_switch(struct json_object *m, struct request *r)
 {
     (void)snprintf(r->priority, sizeof r->priority, "%s", message_text(m, "priority"));

@@ -1,8 +1,8 @@
 /*
- * message.h - the messages that sites send each other, as bytes and as what they ask (docs/formats.md).
+ * message.h - encodes, parses and validates the messages between sites (docs/formats.md). Does no I/O.
  *
- * Pure. What comes over the line is judged here and believed nowhere before: names and UUIDs become parts of
- * paths. Members that are not known are left alone, as a newer version may have sent them.
+ * Received data is untrusted until it is validated here, because names and UUIDs become parts of paths.
+ * Unknown members are ignored, because a newer version may have sent them.
  */
 #ifndef CLUSTERD_REPLICA_MESSAGE_H
 #define CLUSTERD_REPLICA_MESSAGE_H
@@ -16,67 +16,71 @@
 #include "common/json_access.h"
 #include "common/name.h"
 
-#define MESSAGE_HEAD     4             /* bytes of the length before it */
-#define MESSAGE_MAX      65536         /* bytes of the JSON */
-#define MESSAGE_DATA_MAX (1024 * 1024) /* bytes of the data behind it */
+#define MESSAGE_HEAD     4             /* size of the length prefix */
+#define MESSAGE_MAX      65536         /* maximum size of the JSON */
+#define MESSAGE_DATA_MAX (1024 * 1024) /* maximum size of the data after the JSON */
 
-/* {"type": TYPE}, owned by the caller; NULL: no memory. */
+/* Returns {"type": TYPE}, owned by the caller, or NULL if out of memory. */
 struct json_object *message_new(const char *type);
 void message_put_number(struct json_object *m, const char *key, uint64_t value);
-/* An error as the other site reads it, and back: RC_OK when m is none. */
+/* Convert an error to a message and back. message_error() returns RC_OK if `m` is not an error message. */
 struct json_object *message_of_error(const struct err *e);
 int message_error(struct json_object *m, struct err *e);
 
-/* "", 0 or false where it is missing or of another type. */
+/* These return "", 0 or false if the member is missing or has another type. */
 const char *message_text(struct json_object *m, const char *key);
 uint64_t message_number(struct json_object *m, const char *key);
 bool message_flag(struct json_object *m, const char *key);
 bool message_is(struct json_object *m, const char *type);
 
-/* The length that a head says; RC_BAD_INPUT: none that a message has. */
+/* Decodes a length prefix. Returns RC_BAD_INPUT if the length is invalid. */
 int message_length(const uint8_t head[MESSAGE_HEAD], size_t *len, struct err *e);
-/* *m is owned by the caller; *data: so many bytes follow it. */
+/* Parses a message's JSON into *m, owned by the caller. *data is the number of data bytes that follow. */
 int message_read(const void *text, size_t len, struct json_object **m, size_t *data, struct err *e);
 
-/* What a site asks the one that has its replicas. */
+/* The requests that the primary site sends to the replica site. */
 enum request_kind {
     REQUEST_HELLO,
     REQUEST_STATE,
     REQUEST_OFFER,
     REQUEST_DATA,
     REQUEST_SUMS,
-    REQUEST_WISHES,     /* H1: which of its VMs are wanted there? */
-    REQUEST_GIVE,       /* … and what becomes of one */
-    REQUEST_MEMORY,     /* what it had in memory goes there, too */
-    REQUEST_COME,       /* an operator of its own site moves it there */
-    REQUEST_COME_LIVE,  /* the same with pre-copy; a type of its own, so that an older site refuses it */
-    REQUEST_MEMORY_PART /* the beginning of the memory of a VM that still runs */
+    REQUEST_WISHES,     /* polls for failover requests (H1) */
+    REQUEST_GIVE,       /* reports the progress of a failover */
+    REQUEST_MEMORY,     /* offers the VM's saved memory */
+    REQUEST_COME,       /* an operator at the primary site migrates the VM */
+    REQUEST_COME_LIVE,  /* with pre-copy; a separate type, so that an older site refuses it */
+    REQUEST_MEMORY_PART /* offers the memory saved so far, while the VM runs */
 };
 
 struct request {
     enum request_kind kind;
     char vm[40], name[NAME_SIZE], disk[32];
-    uint64_t point, base, size, first; /* first: a block's number */
+    uint64_t point, base, size, first; /* first is a block number */
     uint32_t part, points, count;
-    /* how the VM is kept at its own site */
+    /* The VM's priority and replication settings at the primary site. */
     char priority[16];
     uint32_t every_ms;
     uint64_t limit;
-    /* H1: the wish that it is about; all is there, and the VM starts there no more; it does not come; why, or
-     * what is being done; it ran before */
+    /* For a failover (H1):
+     * - `wish`: the number of the failover request;
+     * - `whole`: all data is sent, and the primary site will not start the VM again;
+     * - `refused`: the VM stays at the primary site (`text` has the reason, or else the progress);
+     * - `ran`: the VM was running before. */
     uint64_t wish;
     bool whole, refused, ran;
-    bool memory;        /* that has come, and counts */
-    char sum[33];       /* its checksum */
-    int64_t still_ms;   /* so long the VM stands still */
-    bool dry;           /* it is only asked whether it could come */
-    char networks[400]; /* "OLD=NEW,…": those there that take the place of the VM's */
+    bool memory;        /* the VM is to resume from the memory that was sent */
+    char sum[33];       /* checksum of the memory */
+    int64_t still_ms;   /* how long the VM has been paused */
+    bool dry;           /* only check whether the VM could migrate */
+    char networks[400]; /* "OLD=NEW,…": replacements for the VM's networks */
     char text[400];
-    int64_t pending;                  /* bytes that this site lacks; -1: not known */
-    char address[GUEST_ADDRESS_SIZE]; /* that the guest is to have here */
+    int64_t pending;                  /* bytes not yet sent to this site; -1 if unknown */
+    char address[GUEST_ADDRESS_SIZE]; /* the guest's IP address at the replica site */
 };
 
-/* RC_BAD_INPUT: it is not what that request has to be; RC_USAGE: a newer version may know it, we do not. */
+/* Validates a message and fills `r`. Returns RC_BAD_INPUT if it is malformed, or RC_USAGE for an unknown
+ * request type, which may come from a newer version. */
 int request_read(struct json_object *m, struct request *r, struct err *e);
 
 #endif

@@ -18,7 +18,7 @@
 #define PROOF    "proof.json"
 #define WORD     "source.json"
 
-/* Replaces a file of a folder as a whole, without waiting for the disk. Takes o over. */
+/* Replaces a file atomically, without fsync. Takes ownership of `o`. */
 static void notes_replace(const char *folder, const char *name, struct json_object *o)
 {
     const char *text = json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN);
@@ -55,7 +55,7 @@ int notes_save_settings(const char *folder, struct json_object *settings, struct
     return files_replace(path, text, strlen(text), 0600, e);
 }
 
-/* ---- whether it comes up ---- */
+/* ---- boot test results ---- */
 
 struct json_object *proof_json(const struct proof *p)
 {
@@ -95,7 +95,7 @@ void proof_forget(const char *folder)
     (void)unlink(path);
 }
 
-/* ---- what the VM's own site has said ---- */
+/* ---- the primary site's last report ---- */
 
 struct json_object *last_word_json(const struct last_word *w)
 {
@@ -127,11 +127,11 @@ void last_word_write(const struct last_word *w, const char *folder)
     notes_replace(folder, WORD, last_word_json(w));
 }
 
-/* ---- figures ---- */
+/* ---- statistics ---- */
 
 #define STATE   "state.json"
-#define LARGE   (4u << 20) /* bytes: of less the line is not what takes the time */
-#define MEAN_OF 100        /* cycles: the means follow what has changed since */
+#define LARGE   (4u << 20) /* bytes; smaller cycles do not measure the network's speed */
+#define MEAN_OF 100        /* cycles; the moving averages follow recent changes */
 
 static const struct {
     const char *name;
@@ -195,7 +195,7 @@ void figures_done(struct figures *f, int64_t begin, int64_t now, uint64_t bytes)
 void figures_failed(struct figures *f, int64_t now, uint32_t every_ms)
 {
     if (f->tried_ms == 0 || now - f->tried_ms > 10 * (int64_t)every_ms) {
-        f->tried_ms = now; /* it was off, or paused, meanwhile */
+        f->tried_ms = now; /* the VM was stopped or its replication paused */
     }
     if (every_ms > 0 && now - f->tried_ms >= every_ms) {
         f->cycles_missed++;

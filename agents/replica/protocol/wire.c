@@ -24,7 +24,7 @@
 
 /* ---- TCP connections ---- */
 
-/* "HOST", "HOST:PORT", "[IPV6]:PORT" or a bare IPv6 address. */
+/* Splits "HOST", "HOST:PORT", "[IPV6]:PORT" or a bare IPv6 address into host and port. */
 static bool split(const char *text, size_t len, char host[256], char port[8])
 {
     const char *end = text + len, *colon = memchr(text, ':', len), *from = text, *to = end;
@@ -52,7 +52,7 @@ static bool split(const char *text, size_t len, char host[256], char port[8])
     return true;
 }
 
-/* A connected socket, or -1 and errno. */
+/* Returns a connected socket, or -1 with errno set. */
 static int reach(const struct addrinfo *to, long ms)
 {
     int fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), error = 0;
@@ -80,8 +80,8 @@ static int reach(const struct addrinfo *to, long ms)
 }
 
 /*
- * address: "HOST", "HOST:PORT", "[IPV6]:PORT" or a bare IPv6 address. A connected socket, the caller's; or -1
- * and *why. The resolver may take longer than ms.
+ * Resolves an address (see split()) and connects to it. Returns a socket owned by the caller, or -1 with
+ * the reason in *why. Name resolution may take longer than `ms`.
  */
 static int dial(const char *address, long ms, const char **why)
 {
@@ -108,7 +108,7 @@ static int dial(const char *address, long ms, const char **why)
 
 /* ---- this host's certificate ---- */
 
-/* libvirt's part of a file of certificates or keys, owned by the caller. */
+/* Returns libvirt's part of a certificate or key file, owned by the caller. */
 static char *read_part(const char *pki, const char *name, struct err *e)
 {
     char path[4200];
@@ -131,7 +131,7 @@ static char *read_part(const char *pki, const char *name, struct err *e)
     return part;
 }
 
-/* The chain goes as it is: where it does not fit together, the other side can say so. */
+/* Installs the chain without verifying it, so that the peer can report a mismatch. */
 static int use(gnutls_certificate_credentials_t cred, const char *chain, const char *secret)
 {
     gnutls_datum_t c = {(unsigned char *)(uintptr_t)chain, (unsigned)strlen(chain)};
@@ -146,7 +146,7 @@ static int use(gnutls_certificate_credentials_t cred, const char *chain, const c
     }
     rc = gnutls_privkey_init(&key);
     rc = rc == 0 ? gnutls_privkey_import_x509_raw(key, &k, GNUTLS_X509_FMT_PEM, NULL, 0) : rc;
-    rc = rc == 0 ? gnutls_certificate_set_key(cred, NULL, 0, cert, (int)n, key) : rc; /* takes both over */
+    rc = rc == 0 ? gnutls_certificate_set_key(cred, NULL, 0, cert, (int)n, key) : rc; /* takes ownership */
     if (rc < 0) {
         gnutls_privkey_deinit(key);
         for (unsigned i = 0; i < n; i++) {
@@ -156,7 +156,7 @@ static int use(gnutls_certificate_credentials_t cred, const char *chain, const c
     return rc;
 }
 
-/* The host's certificate and its authority's behind it, owned by the caller. */
+/* Returns the host's certificate followed by the CA's, owned by the caller. */
 static char *read_chain(const char *pki, struct err *e)
 {
     char *host = read_part(pki, "host.pem", e), *ca = host != NULL ? read_part(pki, "ca.pem", e) : NULL;
@@ -171,8 +171,8 @@ static char *read_chain(const char *pki, struct err *e)
     return chain;
 }
 
-/* This host's certificate for libvirt, with its authority's behind it, from the folder `pki`. They are read
- * anew for each line: hosts renew theirs. */
+/* Loads this host's libvirt certificate, its key and the CA certificate from the directory `pki`. They are
+ * read again for each connection, because hosts renew their certificates. */
 static int identity_load(gnutls_certificate_credentials_t *out, const char *pki, struct err *e)
 {
     struct pki_pair host = {read_chain(pki, e), NULL};
@@ -222,8 +222,9 @@ static int judge(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct err *e)
 }
 
 /*
- * The authority of the host at the other end, after the handshake. RC_DENIED: it has shown none, or its
- * certificate is not in force by this host's clock, or that authority has not issued it.
+ * Verifies the peer's certificate after the handshake, and gets its CA's fingerprint. Returns RC_DENIED if
+ * the peer presented no certificate, if it is not valid by this host's clock, or if that CA did not issue
+ * it.
  */
 static int identity_judge(gnutls_session_t tls, char authority[PKI_FINGERPRINT], struct err *e)
 {
@@ -258,32 +259,32 @@ static int identity_judge(gnutls_session_t tls, char authority[PKI_FINGERPRINT],
 
 /* ---- TLS connections ---- */
 
-/* TLS 1.3 hides the certificates, too, and both sides are of this program: nothing older is needed. */
+/* Only TLS 1.3: it also encrypts the certificates, and both peers run this program. */
 #define PRIORITY  "NORMAL:-VERS-ALL:+VERS-TLS1.3"
 #define BUSY_S    (WIRE_SILENT_MS / 1000 / 4)
-#define BUSY_MAX  (600 / BUSY_S) /* whoever works on one answer for longer hangs */
+#define BUSY_MAX  (600 / BUSY_S) /* a peer that is busy for longer counts as hung */
 #define LINGER_MS 5000
 
 struct wire {
     int fd;
     gnutls_certificate_credentials_t cred;
     gnutls_session_t tls;
-    uint8_t *out; /* a whole message */
-    char *text;   /* the JSON of one that comes */
+    uint8_t *out; /* buffer for one outgoing message */
+    char *text;   /* buffer for the JSON of an incoming message */
     pthread_t busy;
     pthread_mutex_t mutex;
     pthread_cond_t idle;
-    bool is_busy, answers; /* answers: it is the side that was connected to */
+    bool is_busy, answers; /* answers is true on the server side */
 };
 
-/* ---- waits ---- */
+/* ---- waiting for I/O ---- */
 
 static int dead(struct err *e, const char *why)
 {
     return err_set(e, RC_UNREACHABLE, "lost the connection to the other site: %s", why);
 }
 
-/* Until the socket can be read or written; RC_TIMED_OUT: not by then. */
+/* Waits until the socket is ready. Returns RC_TIMED_OUT at the deadline. */
 static int await(int fd, short events, int64_t until)
 {
     struct pollfd p = {fd, events, 0};
@@ -293,7 +294,7 @@ static int await(int fd, short events, int64_t until)
     return rc > 0 || (rc < 0 && errno == EINTR) ? RC_OK : rc == 0 ? RC_TIMED_OUT : RC_IO;
 }
 
-/* After a call of GnuTLS that could not go on: RC_OK when it is to be tried again. */
+/* Handles a GnuTLS call that did not complete. Returns RC_OK if the call should be retried. */
 static int retry(struct wire *w, ssize_t rc, int64_t until, struct err *e)
 {
     int waited;
@@ -311,7 +312,7 @@ static int retry(struct wire *w, ssize_t rc, int64_t until, struct err *e)
                                     : dead(e, strerror(errno));
 }
 
-/* ---- opening ---- */
+/* ---- connecting ---- */
 
 static void prepare_busy(struct wire *w)
 {
@@ -369,7 +370,7 @@ static int shake_hands(struct wire *w, int64_t until, struct err *e)
     return rc;
 }
 
-/* A line that dies without a word is noticed by the kernel, too, while nobody reads or writes. */
+/* Enables TCP keepalive, so that the kernel detects a dead connection even while it is idle. */
 static void configure(int fd)
 {
     static const struct {
@@ -387,7 +388,7 @@ static void configure(int fd)
     (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
 }
 
-/* Handshake and judgement of whoever is at that address. */
+/* Performs the client's handshake and verifies that the server is the paired site. */
 static int greet(struct wire **out, const char *pki, int fd, const char *peer, int64_t until, struct err *e)
 {
     char authority[WIRE_FINGERPRINT];
@@ -439,7 +440,7 @@ int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGE
     if (rc == RC_OK) {
         rc = identity_judge((*out)->tls, peer, e);
         if (rc != RC_OK) {
-            (void)wire_send(*out, message_of_error(e), NULL, NULL); /* its operator reads it there */
+            (void)wire_send(*out, message_of_error(e), NULL, NULL); /* for the peer's operator */
         }
     }
     if (rc != RC_OK) {
@@ -449,7 +450,8 @@ int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGE
     return rc;
 }
 
-/* What it has not read yet would make the kernel throw away what the other side has not read yet. */
+/* Drains the input before closing. Unread input would cause a reset, which discards data that the peer has
+ * not yet read. */
 static void linger(int fd)
 {
     char rest[4096];
@@ -486,7 +488,7 @@ void wire_close(struct wire *w)
 
 /* ---- messages ---- */
 
-/* The other side has to take something within WIRE_SILENT_MS. */
+/* Sends all of `data`. Fails if the peer accepts nothing for WIRE_SILENT_MS. */
 static int put(struct wire *w, const uint8_t *data, size_t len, struct err *e)
 {
     while (len > 0) {
@@ -527,7 +529,7 @@ int wire_send(struct wire *w, struct json_object *message, const void *data, str
     return put(w, w->out, MESSAGE_HEAD + len + bytes, e);
 }
 
-/* All of it; the first byte within `first` ms, and each further one within WIRE_SILENT_MS. */
+/* Receives exactly `len` bytes: the first within `first` ms, and each further one within WIRE_SILENT_MS. */
 static int get(struct wire *w, void *to, size_t len, int64_t first, struct err *e)
 {
     uint8_t *data = to;
@@ -598,7 +600,7 @@ bool wire_heard(struct wire *w)
     return gnutls_record_check_pending(w->tls) > 0 || await(w->fd, POLLIN, 0) == RC_OK;
 }
 
-/* ---- long work ---- */
+/* ---- keepalives during slow requests ---- */
 
 static void *say_busy(void *arg)
 {
@@ -612,7 +614,7 @@ static void *say_busy(void *arg)
         while (w->is_busy && pthread_cond_timedwait(&w->idle, &w->mutex, &until) == 0) {
         }
         if (w->is_busy && wire_send(w, message_new("busy"), NULL, NULL) != RC_OK) {
-            break; /* the answer will not get through, either */
+            break; /* the reply will fail too, and report the error */
         }
     }
     (void)pthread_mutex_unlock(&w->mutex);

@@ -10,7 +10,8 @@
 #include "common/json_access.h"
 #include "common/rc.h"
 
-/* False: it is longer than there is room, so it would name something else. */
+/* Copies a string member. Returns false if it does not fit, because a truncated name would refer to
+ * something else. */
 static bool text(struct json_object *o, const char *key, char *out, size_t size)
 {
     const char *value = message_text(o, key);

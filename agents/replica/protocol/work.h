@@ -1,54 +1,58 @@
 /*
- * work.h - what there is to replicate on this node: clusterd's answer to `replica work`.
+ * work.h - parses clusterd's answer to `replica work`, which lists what this node has to replicate.
  *
- *   {"cluster": "paris", "port": 5414,
- *    "sites": [{"name": "berlin",
- *               "addresses": "10.0.0.1,10.0.0.2:5500",   to where VMs are replicated; "": it only sends here
- *               "peer": "HEX",                           its authority; "": it has not shown it yet
- *               "secret": "…",                           of the key that it gave us; "": none
- *               "secret_hash": "HEX",                    SHA-256 of the secret that we gave it; "": none
- *               "folder": "/…/volumes/vol1",             the volume for its replicas; "": none are taken
- *               "share": 0,                              bytes that they may take there; 0: any
- *               "hears": false,                          this node hears which VMs the site wants (H1)
- *               "moves": false,                          its operators may move VMs here
- *               "prove": true}],                         copies are to be started here, now (boot_test.h)
- *    "vms": [{"name": "web1", "uuid": "…", "site": "berlin",
- *             "running": true, "suspended": false,
- *             "off": false,                              nothing is at work on it: its disks are whole
- *             "paused": false,
- *             "sync": 0,                                 grows when an operator wants a cycle at once
- *             "asked": 0,                                H2, see below; 0: nothing is asked
- *             "leaving": false,                          H1: it is saved, and goes there with its memory
- *             "memory": "/…/UUID.save",                  … which is there; "": none
- *             "memory_tag": 0,
- *             "error": "",                               … or why it runs on
- *             "wish": 0,                                 H1: by which the VM goes there; 0: it stays
- *             "ran": false,                              … and ran before
- *             "busy": false,                             an operation of it is under way
- *             "changed": 0,                              grows whenever it was started or stopped
- *             "priority": "high",
- *             "every_ms": 30000, "points": 24, "limit": 0,
- *             "hours": "22:00-06:00=1048576",            other limits then: common/rate_hours.h
- *             "address": "10.2.0.15/24",                 of the guest at the other site; "": its own
- *             "begin_ms": 0,                             nothing is sent before that
- *             "proven_ms": 0,                            as clusterd knows it
- *             "disks": "vda vdb",                        "": all
- *             "folder": "/…/volumes/vol1"}]}             for the spool: vm_scratch_path()
+ * The answer is {"cluster": "paris", "port": 5414, "sites": [SITE…], "vms": [VM…]}. It lists all sites,
+ * even those that this node has no work for, and the VMs that this node owns.
  *
- * VMs are those that this node owns; a site that has no part in anything here is in the list all the same.
- * What the program finds out goes back, and is answered once it is committed:
+ * A SITE has:
+ *   "name"
+ *   "addresses"    "10.0.0.1,10.0.0.2:5500": where to send VMs; "" if the site only sends to us
+ *   "peer"         the site's CA fingerprint; "" if it is not paired yet
+ *   "secret"       from the access key that the site gave us, or ""
+ *   "secret_hash"  SHA-256 of the secret that we gave the site, or ""
+ *   "folder"       the volume for the site's replicas; "" if we accept none
+ *   "share"        the bytes that its replicas may use on that volume; 0 for no limit
+ *   "hears"        this node polls the site for failover requests (H1)
+ *   "moves"        the site's operators may migrate VMs to this cluster
+ *   "prove"        this node may run boot tests now (boot_test.h)
  *
- *   replica pair    {"site", "peer"}                     a site has shown its secret, or has taken ours
- *   replica report  {"vm", "state", "text"}              copying, ok, behind, failed, unproven; only when it
- *                                                        changes
- *   replica report  {"vm", "proven"}                     a copy came up at the other site
- *   site report     {"site", "replicas", "unproven",     what has come of starting copies here
- *                    "proven", "text"}
- *   replica report  {"vm", "taken_over", "asked"}        whether the site has taken the VM over: yes at any
- *                                                        time; no, with its number, answers "asked"
- *   replica give    {"uuid", "site", "wish", "memory"}   H1: the site wants the VM, maybe as it runs
+ * A VM has:
+ *   "name", "uuid", "site", "running", "suspended", "priority"
+ *   "off"          the VM is stopped, and nothing is using its disks
+ *   "paused"       its replication is paused
+ *   "sync"         increases when an operator requests an immediate cycle
+ *   "asked"        the number of a pending takeover query (see below), or 0
+ *   "leaving"      the VM is being saved, to move to the site with its memory (H1)
+ *   "memory"       the path of that save file, or ""; "memory_tag" identifies the save
+ *   "error"        why the stop or save has failed, or ""
+ *   "wish"         the number of the failover request that moves the VM (H1), or 0
+ *   "ran"          the VM was running before that request
+ *   "busy"         an operation on the VM is in progress
+ *   "changed"      increases at each start or stop
+ *   "every_ms", "points", "limit"   the interval, recovery points to keep, and bandwidth limit
+ *   "hours"        "22:00-06:00=1048576": limits by time of day (common/rate_hours.h)
+ *   "address"      "10.2.0.15/24": the guest's address at the replica site; "" to keep its own
+ *   "begin_ms"     nothing is sent before this time
+ *   "proven_ms"    the last successful boot test that clusterd knows of
+ *   "disks"        "vda vdb": the disks to replicate; "" for all
+ *   "folder"       the volume for the spool (vm_scratch_path())
  *
- * H2: while "asked" is not 0 the VM starts nowhere here. The site is asked whether it has taken it over.
+ * The replicator reports back with these commands, which clusterd answers once they are committed:
+ *   replica pair {"site", "peer"}
+ *       A site has presented its secret, or has accepted ours.
+ *   replica report {"vm", "state", "text"}
+ *       The state has changed to copying, ok, behind, failed or unproven.
+ *   replica report {"vm", "proven"}
+ *       A boot test at the replica site has passed.
+ *   site report {"site", "replicas", "unproven", "proven", "text"}
+ *       The results of the boot tests in this cluster.
+ *   replica report {"vm", "taken_over", "asked"}
+ *       Whether the site has taken the VM over. "Yes" counts at any time; "no" answers query "asked".
+ *   replica give {"uuid", "site", "wish", "memory"}
+ *       The site requests a failover of the VM, optionally with its memory (H1).
+ *
+ * While "asked" is not 0, no node starts the VM, and the replicator asks the site whether it has taken the
+ * VM over (H2).
  */
 #ifndef CLUSTERD_REPLICA_WORK_H
 #define CLUSTERD_REPLICA_WORK_H
@@ -77,14 +81,14 @@ struct work_site {
 struct work_vm {
     char name[NAME_SIZE], uuid[40], site[NAME_SIZE];
     bool running, off, paused, busy, ran, leaving;
-    bool suspended; /* the guest is paused on this node; `paused` is about its replication */
+    bool suspended; /* the guest is paused; `paused` refers to its replication */
     char memory[4096];
     uint64_t memory_tag;
-    char error[300]; /* why it has not ended for the wish; "": nothing has failed */
+    char error[300]; /* why the stop or save for a failover failed, or "" */
     uint64_t sync, asked, wish, changed;
     char priority[16];
     uint32_t every_ms, points;
-    uint64_t limit; /* bytes a second; 0: any */
+    uint64_t limit; /* bytes per second; 0 for no limit */
     int64_t begin_ms, proven_ms;
     char hours[RATE_HOURS_SIZE], address[GUEST_ADDRESS_SIZE];
     char disks[512], folder[4096];
@@ -99,28 +103,28 @@ struct work {
     unsigned vms;
 };
 
-/* clusterd, as it is asked: call_clusterd(), or what stands in for it in a test. */
+/* The interface for calling clusterd: call_clusterd(), or a test double. */
 struct daemon {
     int (*call)(void *ctx, const char *command, struct json_object *args, struct json_object **result,
                 struct err *e);
     void *ctx;
 };
 
-/* Runs a command whose answer is not needed. Takes args over. */
+/* Runs a command and discards its answer. Takes ownership of `args`. */
 int daemon_command(const struct daemon *d, const char *command, struct json_object *args, struct err *e);
-/* The answer to `vm show`, with the VM's definition. Owned by the caller; NULL: e says why. */
+/* Returns the answer to `vm show` with the VM's definition, owned by the caller, or NULL with e set. */
 struct json_object *daemon_show_vm(const struct daemon *d, const char *name, struct err *e);
 
-/* Asks for the work; an older *w is given up only for a new one. */
+/* Fetches the work from clusterd. Keeps the old *w if that fails. */
 int work_ask(const struct daemon *d, struct work *w, struct err *e);
-/* Members that are missing are as if empty; what is too long or of another type is left out with its site or
- * VM. work_fini() in any case. */
+/* Parses the answer. Missing members count as empty. A site or VM with an overlong or invalid member is
+ * skipped. Always call work_fini() afterwards. */
 int work_read(struct work *w, struct json_object *answer, struct err *e);
 void work_fini(struct work *w);
 const struct work_site *work_site(const struct work *w, const char *name);
-/* The site with that authority; NULL: none. */
+/* Returns the site with this CA fingerprint, or NULL. */
 const struct work_site *work_peer(const struct work *w, const char *peer);
-/* The site that got a key with this secret, and has not shown its authority yet; NULL: none. */
+/* Returns the unpaired site whose access key has this secret, or NULL. */
 const struct work_site *work_secret(const struct work *w, const char *secret);
 
 #endif
