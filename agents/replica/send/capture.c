@@ -26,14 +26,15 @@
 
 /* ---- the fleece image ---- */
 
-/* Where QEMU puts aside what the guest overwrites while a moment of its disk is read. */
+/* During a point-in-time read, QEMU saves the old contents of overwritten blocks in this qcow2 image. */
 
-/* Clusters of 64 KiB: the header's, the table of reference counts, its first block, then the L1 table. */
+/* The layout, in 64 KiB clusters: the header, the refcount table, its first refcount block, then the L1
+ * table. */
 #define CLUSTER 65536u
-#define PER_L1  ((uint64_t)CLUSTER / 8 * CLUSTER) /* bytes of the disk for each entry of the L1 table */
+#define PER_L1  ((uint64_t)CLUSTER / 8 * CLUSTER) /* disk bytes covered by one L1 entry */
 #define L1_AT   (3 * CLUSTER)
 
-struct header { /* as in QEMU's docs/interop/qcow2.txt; all numbers with the most significant byte first */
+struct header { /* see QEMU's docs/interop/qcow2.txt; all fields are big-endian */
     uint32_t magic, version;
     uint64_t backing_at;
     uint32_t backing_len, cluster_bits;
@@ -81,8 +82,8 @@ static int write_image(int fd, uint64_t size)
 }
 
 /*
- * Makes an empty qcow2 image of a disk's size, for QEMU's user. (qemu-img would take longer for that than the
- * whole capture takes.)
+ * Creates an empty qcow2 image of the disk's size, owned by QEMU's user. Running qemu-img would take
+ * longer than the whole capture.
  */
 static int fleece_make(const char *path, uint64_t size, uid_t uid, gid_t gid, struct err *e)
 {
@@ -98,9 +99,9 @@ static int fleece_make(const char *path, uint64_t size, uid_t uid, gid_t gid, st
     return rc;
 }
 
-/* ---- capturing ---- */
+/* ---- helpers ---- */
 
-#define JOB_MS  30000 /* a job that was cancelled has ended by then, or its disk hangs */
+#define JOB_MS  30000 /* a cancelled job stops within this time unless its disk hangs */
 #define POLL_NS 2000000
 #define TURNS   "/run/clusterd/captures"
 #define TURN_MS 60000
@@ -115,7 +116,7 @@ static void fleece_path(const struct capture *c, const struct mark_disk *d, char
     (void)snprintf(out, 4096, "%s/%s.fleece", c->folder, d->name);
 }
 
-/* QEMU's words for what another job or backup is in the way of. */
+/* Turns a failure into RC_BUSY if QEMU's message shows a conflict with another job or backup. */
 static int or_busy(int rc, struct err *e)
 {
     static const char *const words[] = {"busy", "in use", "already running"};
@@ -128,7 +129,7 @@ static int or_busy(int rc, struct err *e)
     return rc;
 }
 
-/* RC_BUSY: the VM is being moved or saved. That must not wait for us. */
+/* Returns RC_BUSY if the VM is being migrated or saved. Those operations must not wait for a capture. */
 static int capture_check_moves(const struct capture *c, struct err *e)
 {
     static const char *const still[] = {"", "none", "completed", "failed", "cancelled"};
@@ -151,9 +152,9 @@ static int capture_check_moves(const struct capture *c, struct err *e)
     return moves ? err_set(e, RC_BUSY, "the VM is being migrated or saved") : rc;
 }
 
-/* ---- whoever holds a capture lives on to end it ---- */
+/* ---- locking, and deferring signals during a capture ---- */
 
-/* QEMU has one server for all of its exports, so a VM's replica and its backup are captured in turns. */
+/* QEMU has only one NBD server, so a VM's replication and its backup must take turns. */
 static int take_turn(struct capture *c, struct err *e)
 {
     c->turn = c->uuid != NULL ? lock_take(TURNS, c->uuid, TURN_MS, e) : -1;
@@ -183,7 +184,7 @@ static void hold_on(struct capture *c)
     (void)prctl(PR_SET_PDEATHSIG, 0);
 }
 
-/* What came meanwhile ends the process now. */
+/* Releases the lock and restores the signal settings. A signal that arrived meanwhile now takes effect. */
 static void let_go(struct capture *c)
 {
     end_turn(c);
@@ -194,14 +195,14 @@ static void let_go(struct capture *c)
     (void)sigprocmask(SIG_SETMASK, &c->signals, NULL);
 }
 
-/* ---- the end ---- */
+/* ---- removing a capture from QEMU ---- */
 
 static bool is_ours(const char *name)
 {
     return strncmp(name, CAPTURE_PREFIX, sizeof CAPTURE_PREFIX - 1) == 0;
 }
 
-/* How many jobs of ours there are, or a negative code. */
+/* Returns the number of our block jobs, or a negative error code. */
 static int count_jobs(const struct capture *c, struct err *e)
 {
     AUTO_JSON struct json_object *jobs = NULL;
@@ -254,7 +255,7 @@ static int release(struct capture *c, struct err *e)
     int rc = RC_OK;
 
     if (c->serving) {
-        rc = qmp_call(c->qmp, "nbd-server-stop", NULL, NULL, e); /* the exports go with it */
+        rc = qmp_call(c->qmp, "nbd-server-stop", NULL, NULL, e); /* also removes the exports */
         (void)unlink(c->socket);
         c->serving = false;
     }
@@ -265,7 +266,7 @@ static int release(struct capture *c, struct err *e)
     return rc;
 }
 
-/* ---- beginning ---- */
+/* ---- starting a capture ---- */
 
 static int add_fleece(const struct capture *c, const struct mark_disk *d, struct err *e)
 {
@@ -280,7 +281,7 @@ static int add_fleece(const struct capture *c, const struct mark_disk *d, struct
         return rc;
     }
     file = qmp_object("driver:s filename:s", "file", path);
-    cache = qmp_object("direct:b no-flush:b", false, true); /* it need not outlive anything */
+    cache = qmp_object("direct:b no-flush:b", false, true); /* the data need not survive a crash */
     return qmp_call(
         c->qmp, "blockdev-add",
         qmp_object("driver:s node-name:s file:o backing:s cache:o", "qcow2", node, file, d->node, cache),
@@ -294,7 +295,7 @@ static int serve(const struct capture *c, struct err *e)
     return qmp_call(c->qmp, "nbd-server-start", qmp_object("addr:o", addr), NULL, e);
 }
 
-/* The moment itself. */
+/* Creates the new mark and starts the fleecing jobs in one transaction. This defines the point in time. */
 static int make_mark(const struct capture *c, struct err *e)
 {
     struct json_object *steps;
@@ -363,7 +364,7 @@ int capture_begin(struct capture *c, struct err *e)
     }
     hold_on(c);
     rc = serve(c, e);
-    if (rc != RC_OK) { /* somebody else's server: nothing of ours has begun */
+    if (rc != RC_OK) { /* another program's NBD server is running; nothing to undo */
         let_go(c);
         return or_busy(rc, e);
     }
@@ -382,7 +383,7 @@ int capture_begin(struct capture *c, struct err *e)
     return or_busy(rc, e);
 }
 
-/* ---- after it ---- */
+/* ---- ending a capture ---- */
 
 int capture_end(struct capture *c, struct err *e)
 {
@@ -401,7 +402,8 @@ static bool is_heard(const char *path)
     return fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof to) == 0;
 }
 
-/* Files are made before what is in QEMU, and removed after it. */
+/* True if an earlier capture has left files. They are created before the QEMU objects and removed after
+ * them. */
 static bool has_left(const struct capture *c)
 {
     bool left = access(c->socket, F_OK) == 0;
@@ -416,10 +418,11 @@ static bool has_left(const struct capture *c)
 
 int capture_clear(struct capture *c, struct err *e)
 {
-    int rc = take_turn(c, e); /* else it may be somebody's who lives */
+    int rc = take_turn(c, e); /* else the files could belong to a live capture */
 
     if (rc == RC_OK && has_left(c)) {
-        /* QEMU listens there until it is told not to; another life of it, or another host's, never did. */
+        /* Stop the NBD server only if this QEMU is listening. The socket may be left from an earlier QEMU
+         * process. */
         c->serving = access(c->socket, F_OK) == 0 && is_heard(c->socket);
         (void)unlink(c->socket);
         c->moment = true;
@@ -431,7 +434,7 @@ int capture_clear(struct capture *c, struct err *e)
 
 /* ---- reading through QEMU's socket ---- */
 
-#define ASK_MAX  0xffff0000u /* of an NBD question, in whole blocks */
+#define ASK_MAX  0xffff0000u /* largest NBD request, in whole blocks */
 #define READ_MAX (1u << 20)
 #define LOOK_MS  50
 #define EXTENTS  4096
@@ -448,7 +451,7 @@ struct reading {
     struct nbd_handle *nbd;
     const char *disk;
     uint64_t size;
-    uint64_t done; /* so far it is read */
+    uint64_t done; /* offset up to which the disk has been read */
     uint8_t *data; /* READ_MAX bytes */
     struct extent extent[EXTENTS];
     size_t extents;
@@ -476,7 +479,7 @@ static int connect_disk(struct reading *r, const struct mark_disk *d, struct err
         nbd_add_meta_context(r->nbd, context) < 0 || nbd_connect_unix(r->nbd, r->c->socket) < 0) {
         return fail(r, e);
     }
-    /* Without it everything would pass for clean. */
+    /* Without the context, all blocks would appear clean. */
     return nbd_can_meta_context(r->nbd, context) == 1
                ? RC_OK
                : err_set(e, RC_FAILED, "QEMU does not report the changed blocks of disk %s", d->name);
@@ -495,7 +498,7 @@ static int heard(void *arg, const char *context, uint64_t offset, uint32_t *entr
     return 0;
 }
 
-/* Whoever wants to move the VM, and whoever writes to the volume, comes first. */
+/* Aborts the capture if the volume is nearly full or the VM is being migrated, because both take priority. */
 static int look_around(struct reading *r, struct err *e)
 {
     int64_t ms = monotonic_ms();
@@ -515,7 +518,7 @@ static int look_around(struct reading *r, struct err *e)
     return capture_check_moves(r->c, e);
 }
 
-/* A piece that is not taken is where another capture goes on. */
+/* Passes one piece to take(). If take() declines it, the capture's position stays at that piece. */
 static int give(const struct reading *r, unsigned disk, uint64_t at, const void *data, uint64_t len,
                 struct err *e)
 {
@@ -561,7 +564,7 @@ static int give_zeros(const struct reading *r, unsigned disk, uint64_t at, uint6
     return rc;
 }
 
-/* [r->done, end) by whole blocks, of which one is empty only if all of it is. */
+/* Reads [r->done, end), rounded to whole blocks. A block counts as zeros only if all of it is zero. */
 static int read_part(struct reading *r, unsigned disk, uint64_t end, bool zeros, struct err *e)
 {
     uint64_t from = r->done, over = end % DELTA_BLOCK;
@@ -584,7 +587,7 @@ static int read_extent(struct reading *r, unsigned disk, const struct extent *x,
     if (r->c->since == 0) {
         return read_part(r, disk, end, (x->flags & LIBNBD_STATE_ZERO) != 0, e);
     }
-    if ((x->flags & 1) == 0) { /* else it was written */
+    if ((x->flags & 1) == 0) { /* bit 0 is set for a dirty extent */
         r->done = end;
         return RC_OK;
     }
@@ -628,7 +631,7 @@ int capture_read(struct capture *c, capture_take *take, void *ctx, struct err *e
         rc = connect_disk(r, &c->disks->disk[i], e);
         rc = rc == RC_OK ? read_disk(r, i, e) : rc;
         if (r->nbd != NULL) {
-            (void)nbd_shutdown(r->nbd, 0); /* else QEMU's log has a line of each */
+            (void)nbd_shutdown(r->nbd, 0); /* else QEMU logs every disconnect */
         }
         nbd_close(r->nbd);
     }

@@ -1,13 +1,14 @@
 /*
- * capture.h - one moment of all disks of a VM, read while it runs on.
+ * capture.h - reads a point-in-time view of all of a VM's disks while the VM keeps running.
  *
- * In one transaction for all disks QEMU makes the next mark (marks.h) and begins to put aside what the guest
- * overwrites from then on (a "fleece"). Then the blocks that were written before are read through a socket of
- * QEMU's own (NBD). A capture lasts as long as this reading and no longer: meanwhile each first write to a
- * block costs the guest a copy of it. Nothing waits for the line to the other site.
+ * In one transaction for all disks, QEMU creates the next dirty bitmap (a "mark", see marks.h) and starts
+ * saving the old contents of blocks that the guest overwrites (image fleecing). The changed blocks are
+ * then read over QEMU's NBD socket. A capture lasts only as long as this reading, because each first write
+ * to a block meanwhile costs the guest a copy. A capture never waits for the network.
  *
- * The disks can also be read as they run, without a moment: for large amounts, that QEMU should not put
- * aside. What the guest writes meanwhile has the mark that was made before, and follows by a capture.
+ * The disks can also be read live, without a point in time. This suits large amounts, for which fleecing
+ * would save too much. A bitmap created beforehand records the guest's writes, and a later capture sends
+ * them.
  */
 #ifndef CLUSTERD_REPLICA_CAPTURE_H
 #define CLUSTERD_REPLICA_CAPTURE_H
@@ -19,58 +20,61 @@
 
 struct capture {
     const struct qmp *qmp;
-    struct mark_disks *disks; /* as marks_settle() has left them, or with no marks */
-    const char *socket; /* which QEMU makes: its user must be allowed to, and few paths are short enough */
-    const char *folder; /* for what is put aside */
-    uid_t uid;          /* QEMU's user */
+    struct mark_disks *disks; /* as left by marks_settle(), or without marks */
+    const char *socket;       /* QEMU creates it; must be short, and writable by QEMU's user */
+    const char *folder;       /* directory for the fleecing images */
+    uid_t uid;                /* QEMU's user */
     gid_t gid;
-    uint64_t since;   /* the mark from which on changes are read; 0: everything is */
-    uint64_t point;   /* the mark that is made; 0: none, which is for reading on */
-    bool moment;      /* else as they run */
-    const char *uuid; /* of the VM, whose lock an agent takes that moves it; NULL: there is none */
-    bool leaving;     /* that agent waits for this capture */
-    bool precopy;     /* ... and QEMU's migration cannot complete before that (move/precopy.h) */
-    int turn;         /* held by the one that captures the VM: a replica's cycle, or a backup */
-    /* For a guest that can hold its file systems still (hold, then not any more); may be NULL. */
+    uint64_t since;   /* read the changes since this mark; 0 to read everything */
+    uint64_t point;   /* the mark to create; 0 for none, when continuing a read */
+    bool moment;      /* read a point-in-time view, instead of the live disks */
+    const char *uuid; /* selects the VM lock that a migrating agent takes; NULL for none */
+    bool leaving;     /* a migrating agent is waiting for this capture */
+    bool precopy;     /* a pre-copy migration waits for this capture (move/precopy.h) */
+    int turn;         /* lock fd that serializes replication and backup captures */
+    /* Freezes (hold is true) or thaws the guest's file systems. May be NULL. */
     void (*freeze)(void *ctx, bool hold);
     void *ctx;
-    unsigned disk; /* where reading begins, and how far it has come */
+    unsigned disk; /* with offset: where reading starts, and then its progress */
     uint64_t offset;
     bool serving;
-    /* as they were before */
+    /* The signal settings from before the capture. */
     sigset_t signals;
     int orphaned; /* the signal that a parent's death sends */
     pid_t parent;
 };
 
 /*
- * RC_BUSY: another job or backup has the VM; later. Another capture of ours is waited for, as each is short.
- * After an error there is nothing to end. Until the end neither a SIGTERM, a Ctrl-C nor its parent's death
- * ends this process: QEMU would go on putting aside what the guest overwrites, until the volume is full.
+ * Starts a capture. Returns RC_BUSY if another job or backup is using the VM; try again later. Waits for
+ * another capture of ours, because those are short. After an error, do not call capture_end().
+ *
+ * Until capture_end(), neither SIGTERM, Ctrl-C nor the parent's death terminates this process. QEMU would
+ * otherwise keep saving overwritten blocks until the volume is full.
  */
 int capture_begin(struct capture *c, struct err *e);
 
 #define CAPTURE_ZEROS (1ull << 30)
 
 /*
- * Reads what has changed, by disks and in order, and hands each piece of at most DELTA_BLOCK bytes to take();
- * data is NULL for zeros, which come by whole CAPTURE_ZEROS bytes of the disk. When take() returns anything
- * but RC_OK, this does: it has not taken the piece, with which another capture can go on. It must not wait
- * for anything but the volume: QEMU could not end a live migration meanwhile, which would fail.
+ * Reads the changed blocks in order, disk by disk, and passes each piece of at most DELTA_BLOCK bytes to
+ * take(). For zeros, `data` is NULL, and a run can extend to the next multiple of CAPTURE_ZEROS. If take()
+ * fails, capture_read() returns its code, and another capture can continue with that piece. take() must
+ * wait for nothing but the volume, because a live migration cannot complete during a capture and would
+ * fail.
  */
 typedef int capture_take(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len,
                          struct err *e);
 int capture_read(struct capture *c, capture_take *take, void *ctx, struct err *e);
 
-/* Lets the VM go; the marks stay. */
+/* Ends the capture and releases the VM. The marks remain. */
 int capture_end(struct capture *c, struct err *e);
 /*
- * The same for what a capture has left in QEMU whose process was killed. RC_BUSY: the VM is being moved, or
- * somebody else's job has it.
+ * Removes from QEMU what a killed process's capture has left. Returns RC_BUSY if another capture does not end
+ * in time.
  */
 int capture_clear(struct capture *c, struct err *e);
 
-/* What we make in QEMU is called so, with the disk's name behind it: jobs, exports, nodes. */
+/* Name prefix of the jobs, exports and nodes that a capture creates in QEMU. The disk's name follows it. */
 #define CAPTURE_PREFIX "clusterd-replica-"
 
 #define CAPTURE_LOCKS "/run/clusterd/vms" /* the agents' parameter lock_dir */

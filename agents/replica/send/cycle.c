@@ -24,8 +24,8 @@
 #define AGAIN_S   5
 
 /*
- * A number that no point and no mark has had.
- * The time, so that they grow over all nodes; and more than the greatest, should a clock have gone back.
+ * Returns a number that no point or mark has used. It is the current time, so that numbers increase across
+ * all nodes, but always exceeds the previous number in case a clock has gone back.
  */
 static uint64_t cycle_number(struct cycle *c)
 {
@@ -46,7 +46,7 @@ static void add_disk(struct delta_head *h, const char *name, uint64_t size)
     h->disk[h->disks++].size = size;
 }
 
-/* The head of a point that begins now, and what the VM's firmware keeps. */
+/* Fills in the delta header for a new point, and reads the VM's firmware state. */
 static int cycle_head(struct cycle *c, uint64_t point, struct err *e)
 {
     const struct mark_disks *d = &c->vm->disks;
@@ -77,9 +77,9 @@ static int cycle_head(struct cycle *c, uint64_t point, struct err *e)
     return RC_OK;
 }
 
-/* ---- over the line ---- */
+/* ---- sending ---- */
 
-/* Else the scheduler takes it for one that hangs. */
+/* Signals progress, so that the cycle is not killed as hung. */
 static void cycle_moves(const struct cycle *c)
 {
     if (c->to != NULL && c->to->alive != NULL) {
@@ -87,8 +87,8 @@ static void cycle_moves(const struct cycle *c)
     }
 }
 
-/* A large transfer does not begin anew for a line that is down for minutes: whether to try it again, after a
- * while. *waited: 0 at first. */
+/* Pauses and returns true if a request should be retried after a connection failure. This lets a large
+ * transfer survive an outage of several minutes. *waited must start at 0. */
 static bool cycle_waits(const struct cycle *c, int rc, int *waited)
 {
     if (!wire_is_down(rc) || *waited >= PATIENT_S) {
@@ -126,9 +126,7 @@ static void is_there(struct cycle *c)
     c->there.there = true;
 }
 
-/* Sends all that waits in the spool, in its order. patient: a line that is down for some minutes is waited
- * for.
- */
+/* Sends all spooled files in order. With `patient`, waits out a network outage of up to PATIENT_S. */
 static int cycle_send(struct cycle *c, bool patient, struct err *e)
 {
     int fd, rc;
@@ -148,7 +146,7 @@ static int cycle_send(struct cycle *c, bool patient, struct err *e)
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
-/* ---- one moment ---- */
+/* ---- capturing a point ---- */
 
 static int put(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
 {
@@ -158,13 +156,13 @@ static int put(void *ctx, unsigned disk, uint64_t offset, const void *data, uint
     return spool_put(&c->spool, disk, offset, data, len, e);
 }
 
-/* The other site keeps this one as a recovery point, and the guest can hold its file systems still for it. */
+/* True if the guest should be frozen: it has an agent, and this point will be kept as a recovery point. */
 static bool will_stay(const struct cycle *c)
 {
     return c->vm->agent && (is_backup(c) || store_keeps(c->figures.point_ms, realtime_ms()));
 }
 
-/* They are small, and come whole with each point. */
+/* The firmware state is small, so it is sent in full with each point. */
 static int put_firmware(struct cycle *c, struct err *e)
 {
     int rc = RC_OK;
@@ -189,7 +187,7 @@ static int finish_point(struct cycle *c, struct err *e)
     return rc == RC_OK ? spool_finish(&c->spool, true, e) : rc;
 }
 
-/* What was written since c->since, up to a single moment of all disks. */
+/* Spools all changes since c->since, up to one instant for all disks. */
 static int capture_moment(struct cycle *c, struct err *e)
 {
     struct freeze freeze = {.uuid = c->to != NULL ? c->to->vm->uuid : ""};
@@ -217,8 +215,8 @@ static int capture_moment(struct cycle *c, struct err *e)
 }
 
 /*
- * Nothing was written, so the disks are still as they are at the other site, and QEMU need put nothing aside
- * to make that a point of now. 1: it is one; 0: something was written meanwhile; or a negative code.
+ * Creates a point without fleecing, which is possible if nothing was written since the last point. Returns
+ * 1 on success, 0 if the guest has written meanwhile, or a negative error code.
  */
 static int mark_still(struct cycle *c, struct err *e)
 {
@@ -251,12 +249,12 @@ static int make_point(struct cycle *c, bool still, struct err *e)
 /* ---- large transfers ---- */
 
 /*
- * The large transfers: the first copy, what has to be compared because its marks are lost, and
- * what has come together while the line was down.
+ * Large transfers are the first copy, a resynchronization after the marks were lost, and the backlog after
+ * a network outage.
  *
- * The disks are read as the VM runs, so QEMU puts nothing aside, and holds nothing while a part crosses the
- * line. What is written meanwhile has a mark that was made before, and comes in the next round. Each block is
- * compared with the other site's checksum first: a copy that was interrupted sends nothing twice.
+ * The disks are read live, so QEMU needs no fleecing and no capture stays open while a part is sent. A
+ * mark created beforehand records the writes made meanwhile, and the next round sends them. Each block is
+ * first compared with the replica's checksum, so an interrupted copy sends nothing twice.
  */
 
 #define ROUNDS 8
@@ -271,7 +269,7 @@ static bool has_sums(const struct cycle *c, unsigned disk, uint64_t block)
     return c->sums > 0 && disk == c->sum_disk && block >= c->sum_first && block < c->sum_first + c->sums;
 }
 
-/* The other site's checksums of the GiB that is read next. */
+/* Fetches the replica's checksums for the GiB that is read next. */
 static int fetch_sums(struct cycle *c, struct err *e)
 {
     const struct capture *k = &c->vm->capture;
@@ -296,7 +294,7 @@ static bool is_same(const struct block_sum *a, const struct block_sum *b)
     return a->lo == b->lo && a->hi == b->hi;
 }
 
-/* A piece that the other side lacks. data: NULL for zeros. */
+/* Spools a piece that the replica lacks, or only counts it during cycle_count(). `data` is NULL for zeros. */
 static int put_missing(struct cycle *c, unsigned disk, uint64_t offset, const void *data, uint64_t len,
                        struct err *e)
 {
@@ -326,7 +324,8 @@ static int compare_zeros(struct cycle *c, unsigned disk, uint64_t offset, uint64
     return rc;
 }
 
-/* 1: the line is needed first, for a part that is full or for checksums. */
+/* The capture_take callback of a large transfer. Returns 1 to pause reading, so that a full part can be
+ * sent or more checksums fetched. */
 static int compare(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
 {
     struct cycle *c = ctx;
@@ -338,7 +337,7 @@ static int compare(void *ctx, unsigned disk, uint64_t offset, const void *data, 
     }
     cycle_moves(c);
     c->news->bytes += len;
-    if (!c->compare) { /* a new replica has zeros everywhere */
+    if (!c->compare) { /* a new replica is all zeros */
         return data != NULL ? put_missing(c, disk, offset, data, len, e) : RC_OK;
     }
     if (data == NULL) {
@@ -348,7 +347,7 @@ static int compare(void *ctx, unsigned disk, uint64_t offset, const void *data, 
     return is_same(&here, &c->sum[block - c->sum_first]) ? RC_OK : put_missing(c, disk, offset, data, len, e);
 }
 
-/* Reads on until the line is needed (1), or to the end (0). */
+/* Continues reading. Returns 1 if the network is needed, 0 at the end of the disks, or an error code. */
 static int read_part(struct cycle *c, struct err *e)
 {
     struct capture *k = &c->vm->capture;
@@ -357,13 +356,13 @@ static int read_part(struct cycle *c, struct err *e)
     if (rc != RC_OK) {
         return rc;
     }
-    k->point = 0; /* the mark is made */
+    k->point = 0; /* the mark now exists */
     rc = capture_read(k, compare, c, e);
     ended = capture_end(k, rc >= RC_OK ? e : NULL);
     return rc >= RC_OK && ended != RC_OK ? ended : rc;
 }
 
-/* The next read starts at the first disk and makes this mark (0: none). */
+/* Makes the next read start at the first disk and create this mark (0 for none). */
 static void rewind_disks(struct cycle *c, uint64_t mark)
 {
     struct capture *k = &c->vm->capture;
@@ -377,7 +376,7 @@ static void rewind_disks(struct cycle *c, uint64_t mark)
     c->sums = 0;
 }
 
-/* Reads all disks and writes nothing: how many bytes of data cycle_copy() would send. c->since must be 0. */
+/* Counts the bytes that cycle_copy() would send. Reads all disks but writes nothing. c->since must be 0. */
 static int cycle_count(struct cycle *c, uint64_t *bytes, struct err *e)
 {
     int rc;
@@ -400,8 +399,7 @@ static int copy_round(struct cycle *c, struct err *e)
     int rc, sent = RC_OK;
 
     rewind_disks(c, mark);
-    rc = cycle_head(c, cycle_number(c),
-                    e); /* not the mark's: the point is whole after the moment at the end */
+    rc = cycle_head(c, cycle_number(c), e); /* not the mark's number; a later capture completes the point */
     if (rc != RC_OK) {
         return rc;
     }
@@ -421,8 +419,8 @@ static int copy_round(struct cycle *c, struct err *e)
     return rc < RC_OK ? rc : sent;
 }
 
-/* Reads everything, or all that was written since c->since, as the disks run. After it, little
- * is left that c->since counts. */
+/* Sends everything, or all changes since c->since, from the live disks. Repeats in rounds until few
+ * changes remain for the final capture. */
 static int cycle_copy(struct cycle *c, struct err *e)
 {
     struct mark_disks *d = &c->vm->disks;
@@ -443,10 +441,10 @@ static int cycle_copy(struct cycle *c, struct err *e)
         before = left;
         rc = copy_round(c, e);
         rc = rc == RC_OK ? marks_look(&c->vm->qmp, d, e) : rc;
-        c->compare = false; /* what was written since is new there */
+        c->compare = false; /* later rounds send only newly written blocks */
         left = marks_dirty(d, c->since);
         if (left > before / 2) {
-            break; /* the guest writes as fast as the line takes it */
+            break; /* the guest writes about as fast as the network sends */
         }
     }
     return rc;
@@ -459,7 +457,8 @@ static uint64_t least(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-/* Data waits in the spool, one part at a time, and then in the backup until it is applied to the images. */
+/* Returns the temporary space needed. Data waits in the spool, one part at a time, and then in the backup
+ * until it is applied to the images. */
 static uint64_t temporary(const struct cycle *c, uint64_t data)
 {
     return least(data, c->spool.part) + least(data, STORE_DUE_BYTES + c->spool.part);
@@ -470,7 +469,7 @@ static bool has_space(const struct cycle *c, uint64_t data, uint64_t free_bytes)
     return data + temporary(c, data) + VOLUME_RESERVE <= free_bytes;
 }
 
-/* RC_REFUSED if a backup to the VM's own volume would use the space reserved for VMs. */
+/* Returns RC_REFUSED if a backup to the VM's own volume would use the space reserved for VMs. */
 static int backup_check_space(struct cycle *c, struct err *e)
 {
     const struct mark_disks *d = &c->vm->disks;
@@ -502,10 +501,10 @@ static int backup_check_space(struct cycle *c, struct err *e)
     return RC_REFUSED;
 }
 
-/* ---- the whole ---- */
+/* ---- the complete cycle ---- */
 
-/* An earlier cycle may have left a delta that did not get through: the other site may have half of it. What
- * it does not take is of no use any more. */
+/* Resumes the deltas that an earlier cycle could not finish sending. Discards those that the replica site
+ * rejects. */
 static int send_leftovers(struct cycle *c, struct err *e)
 {
     int rc = cycle_send(c, false, e);
@@ -517,15 +516,16 @@ static int send_leftovers(struct cycle *c, struct err *e)
     return RC_OK;
 }
 
-/* What a device has where it was enlarged is no zeros, and in no bitmap. */
+/* A resize needs a full comparison, because the new area of a device may not be zeros and is in no bitmap. */
 static bool has_resized(const struct cycle *c)
 {
     return c->figures.disk_bytes != 0 && c->figures.disk_bytes != (int64_t)marks_size(&c->vm->disks);
 }
 
 /*
- * Whatever happened before: the marks of the point that the other site has are what counts, and all later
- * ones are put together with them. Without them everything has to be compared.
+ * Merges all later marks into that of the replica's newest point, whatever failed before. Sets *copy if a
+ * large transfer is needed: that mark is missing, so all blocks must be compared, or the changes are
+ * large.
  */
 static int find_changes(struct cycle *c, bool *copy, struct err *e)
 {
@@ -569,7 +569,7 @@ int cycle_turn(struct cycle *c, struct err *e)
     return cycle_send(c, false, e);
 }
 
-/* For the operator: what waits while the line is down. */
+/* Records for the operator how much data is waiting after a failed cycle. */
 static void count_pending(struct cycle *c)
 {
     struct source *vm = c->vm;
@@ -580,7 +580,8 @@ static void count_pending(struct cycle *c)
     }
 }
 
-/* For the day on which this site says nothing any more. */
+/* Sets the amount of unsent data to report, so that the replica site can state the data loss if this site
+ * fails. */
 static void count_for_site(struct cycle *c)
 {
     struct source *vm = c->vm;
@@ -590,14 +591,15 @@ static void count_for_site(struct cycle *c)
     }
 }
 
-/* Of a VM that is off nothing more comes. */
+/* Reports that no data is pending, because a stopped VM writes nothing more. */
 static void say_all_is_there(struct cycle *c)
 {
     c->to->pending = 0;
     (void)send_state(c->to, &c->there, NULL);
 }
 
-/* H1: the save that waits for this cycle, before which the VM writes no more; 0: it runs. */
+/* Returns the ID of the save that has paused the VM and is waiting for this cycle, or 0 if there is none
+ * (H1). */
 static int64_t stands_still(struct cycle *c)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -608,7 +610,7 @@ static int64_t stands_still(struct cycle *c)
     if (c->to->vm->leaving && files_read(path, TAG_MAX, &b, NULL) == RC_OK &&
         virt_state(c->vm->dom) == VIRT_PAUSED) {
         tag = strtoll((const char *)b.data, NULL, 10);
-        c->vm->agent = false; /* nor does it answer */
+        c->vm->agent = false; /* a paused guest's agent cannot answer */
     }
     return tag;
 }
@@ -616,7 +618,7 @@ static int64_t stands_still(struct cycle *c)
 static int run(struct cycle *c, struct err *e)
 {
     const struct work_vm *vm = c->to->vm;
-    const char *definition = c->to->definition; /* NULL: it runs */
+    const char *definition = c->to->definition; /* NULL if the VM is running */
     int rc = definition != NULL ? source_open_offline(c->vm, definition, vm->disks, c->spool.folder, e)
                                 : source_open(c->vm, vm->uuid, vm->disks, c->spool.folder, vm->leaving, e);
     int64_t still;

@@ -1,33 +1,34 @@
 /*
- * cycle.h - one cycle of a VM: how its disks are at one moment becomes the newest point at the other site.
+ * cycle.h - one replication cycle: sends a VM's disks, as of one instant, to the replica site as its
+ * newest point.
  *
- * Each runs in a process of its own, which may die at any moment; the next one cleans up and goes on. What
- * the other site has decides what is sent (send_state()), so nothing has to be remembered here but figures.
+ * Each cycle runs in its own process, which may die at any moment; the next cycle cleans up and continues.
+ * The replica's state (send_state()) determines what is sent, so this site stores only statistics.
  *
- * That nothing is forgotten, whatever fails, is due to one rule: QEMU's marks of a point stay until the other
- * site has a later one for good (marks.h).
+ * One rule ensures that no failure loses a change: QEMU keeps a point's dirty bitmaps until the replica
+ * site has durably stored a later point (marks.h).
  */
 #ifndef CLUSTERD_REPLICA_CYCLE_H
 #define CLUSTERD_REPLICA_CYCLE_H
 
 #include "replica/send/send.h"
 
-/* In memory that the scheduler shares: it reports what changes, while the cycle runs and after its end. */
+/* A cycle's status, in memory shared with the scheduler, which reads it during and after the cycle. */
 struct cycle_news {
-    bool may_copy;      /* the scheduler's: else a cycle that has to read everything ends at once, RC_BUSY */
-    bool copying;       /* everything is read: the first copy, or bitmaps were lost */
-    uint64_t bytes, of; /* of the disks, compared so far and in all, while copying */
-    int64_t point_ms;   /* when the newest point was that is whole at the other site; 0: not known */
-    int64_t proven_ms;  /* when a copy came up there; 0: never, or not known */
-    char unproven[512]; /* why it did not the last time; "": it did */
-    struct err err;     /* why it has failed */
+    bool may_copy;      /* set by the scheduler; if false, a full copy fails with RC_BUSY */
+    bool copying;       /* a full copy is running: the first, or bitmaps were lost */
+    uint64_t bytes, of; /* bytes read so far and in total, during a full copy */
+    int64_t point_ms;   /* time of the replica's newest complete point; 0 if unknown */
+    int64_t proven_ms;  /* time of the last successful boot test; 0 if none or unknown */
+    char unproven[512]; /* why the last boot test failed; "" if it passed */
+    struct err err;     /* why the cycle failed */
     struct err omitted; /* why a backup lacks a disk */
 };
 
 /*
- * to: the other site, and the VM (to->vm). RC_OK; RC_BUSY: another job has the VM, so soon again;
- * RC_NOT_FOUND: it does not run here (any more); else as send.h says, or what went wrong on this host.
- * to->alive() is to be called wherever something has moved: a cycle that stands still for minutes is ended.
+ * Runs one cycle for the VM to->vm. Returns RC_OK; RC_BUSY if another job is using the VM, so retry soon;
+ * RC_NOT_FOUND if the VM is not running here; or an error from send.h or from this host. Calls to->alive()
+ * on any progress, because a cycle that stalls for minutes is killed.
  */
 int cycle_run(struct sender *to, struct cycle_news *news, struct err *e);
 

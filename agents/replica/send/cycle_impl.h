@@ -1,4 +1,4 @@
-/* cycle_impl.h - what the parts of a cycle share. */
+/* cycle_impl.h - the internal state of a replication cycle. */
 #ifndef CLUSTERD_REPLICA_CYCLE_IMPL_H
 #define CLUSTERD_REPLICA_CYCLE_IMPL_H
 
@@ -8,8 +8,8 @@
 #include "replica/send/source.h"
 #include "replica/send/spool.h"
 
-#define CYCLE_SUMS  16384          /* blocks whose checksums are asked for at a time: 1 GiB */
-#define CYCLE_LARGE (256ull << 20) /* more changes than that are read as the VM runs, and sent in parts */
+#define CYCLE_SUMS  16384          /* block checksums fetched at a time; covers 1 GiB */
+#define CYCLE_LARGE (256ull << 20) /* larger changes are read live and sent in parts */
 
 struct cycle {
     struct sender *to;
@@ -18,14 +18,14 @@ struct cycle {
     struct spool spool;
     uint64_t large; /* CYCLE_LARGE */
     struct figures figures;
-    struct sent there; /* what the other site has */
-    uint64_t base;     /* its point, or the parts of one, that the next delta builds upon */
-    uint64_t since;    /* the mark that counts what that does not have */
-    uint64_t number;   /* the last one that a point or mark has had */
-    uint64_t bytes;    /* that have crossed the line */
+    struct sent there; /* the replica's state */
+    uint64_t base;     /* the replica's point, complete or not, that the next delta builds on */
+    uint64_t since;    /* the mark that records what the base lacks */
+    uint64_t number;   /* the last number used for a point or mark */
+    uint64_t bytes;    /* bytes sent */
     struct delta_head head;
-    struct firmware_disks firmware; /* behind the head's other disks */
-    bool compare; /* while much is read: the other site may have it already; its checksums: */
+    struct firmware_disks firmware; /* listed after the other disks in the header */
+    bool compare;                   /* skip blocks that match the replica's checksums in sum[] */
     struct block_sum sum[CYCLE_SUMS];
     unsigned sum_disk;
     uint64_t sum_first;
@@ -33,7 +33,7 @@ struct cycle {
     uint64_t *counted; /* not NULL during cycle_count() */
 };
 
-/* The whole of it, for a VM that is open. */
+/* Runs the cycle for a VM whose source is already open. */
 int cycle_turn(struct cycle *c, struct err *e);
 
 #endif

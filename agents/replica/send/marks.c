@@ -15,9 +15,9 @@ void mark_name(char out[80], uint64_t number, const struct mark_disk *disk)
     (void)snprintf(out, 80, PREFIX "%s%" PRIu64 "-%s", disk->backup ? BACKUP : "", number, disk->name);
 }
 
-/* ---- what there is ---- */
+/* ---- querying the bitmaps ---- */
 
-/* "/machine/peripheral/virtio-disk0/virtio-backend", or the device's name alone. */
+/* `qdev` is a path such as "/machine/peripheral/virtio-disk0/virtio-backend", or just the device's name. */
 static bool is_device(const char *qdev, const char *device)
 {
     size_t n = strlen(device);
@@ -39,7 +39,7 @@ static int find_disk(struct json_object *blocks, struct mark_disk *d, struct err
         if (in != NULL && is_device(qmp_text(b, "qdev"), d->device)) {
             (void)snprintf(d->node, sizeof d->node, "%s", qmp_text(in, "node-name"));
             d->size = (uint64_t)json_object_get_int64(qmp_member(in, "image.virtual-size"));
-            /* A qcow2 image of version 2 has no place for them. */
+            /* A version 2 qcow2 image cannot store bitmaps. */
             d->keeps = !d->no_file && strcmp(qmp_text(in, "drv"), "qcow2") == 0 &&
                        strcmp(qmp_text(in, "image.format-specific.data.compat"), "0.10") != 0;
             return RC_OK;
@@ -48,7 +48,7 @@ static int find_disk(struct json_object *blocks, struct mark_disk *d, struct err
     return err_set(e, RC_NOT_FOUND, "the VM's QEMU process does not report a disk named %s", d->name);
 }
 
-/* The bitmap is one of ours: its disk, or NULL. */
+/* Parses a bitmap's name. Returns its disk and sets *number, or returns NULL if the bitmap is not ours. */
 static struct mark_disk *whose(struct mark_disks *d, const char *bitmap, uint64_t *number)
 {
     char name[32];
@@ -150,7 +150,7 @@ uint64_t marks_dirty(const struct mark_disks *d, uint64_t since)
     return sum;
 }
 
-/* ---- changing them ---- */
+/* ---- changing the bitmaps ---- */
 
 static struct json_object *bitmap(const char *node, uint64_t number, const struct mark_disk *disk)
 {
@@ -165,8 +165,8 @@ static void step(struct json_object *steps, const char *type, struct json_object
     append_json(steps, qmp_action(type, data));
 }
 
-/* The disk's mark of that number; NULL: there is none, or something was written since that none has counted.
- */
+/* Returns the disk's mark with this number. Returns NULL if it is missing, or if some later writes may be
+ * unrecorded. */
 static const struct mark *whole_mark(const struct mark_disk *d, uint64_t number)
 {
     const struct mark *found = NULL;
@@ -185,8 +185,8 @@ static const struct mark *whole_mark(const struct mark_disk *d, uint64_t number)
     return counted ? found : NULL;
 }
 
-/* All that later marks have goes into `keep`; also what it has itself in the images below, for a snapshot
- * begins an image above, and an empty bitmap in it. */
+/* Appends an action that merges all later marks into `keep`. Includes the same mark's bitmaps in backing
+ * files, because a snapshot starts a new top image with an empty bitmap. */
 static bool merge(const struct mark_disk *d, const struct mark *keep, struct json_object *steps)
 {
     struct json_object *from = json_object_new_array();
@@ -208,7 +208,7 @@ static bool merge(const struct mark_disk *d, const struct mark *keep, struct jso
     return true;
 }
 
-/* Those of images below go with these images: nothing may write there. */
+/* Removes the other bitmaps from the top image. Backing files are read-only, so they keep theirs. */
 static void drop_others(const struct mark_disk *d, const struct mark *keep, struct json_object *steps)
 {
     for (unsigned i = 0; i < d->marks; i++) {
@@ -220,7 +220,7 @@ static void drop_others(const struct mark_disk *d, const struct mark *keep, stru
     }
 }
 
-/* Only `keep` is left, and counts. */
+/* Updates `d` without querying QEMU: only `keep` remains, and it is recording. */
 static void forget_others(struct mark_disk *d, uint64_t keep)
 {
     const struct mark *m = keep > 0 ? whole_mark(d, keep) : NULL;
@@ -272,7 +272,7 @@ bool marks_are_settled(const struct mark_disks *d, uint64_t keep)
         const struct mark_disk *disk = &d->disk[i];
         const struct mark *m = whole_mark(disk, keep);
 
-        /* Bitmaps of images below stay there; what they have was merged. */
+        /* Bitmaps in backing files remain, but their contents have been merged. */
         for (unsigned k = 0; k < disk->marks; k++) {
             if (disk->mark[k].number > keep && strcmp(disk->mark[k].node, disk->node) == 0) {
                 return false;

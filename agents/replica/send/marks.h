@@ -1,13 +1,14 @@
 /*
- * marks.h - what QEMU counts for us: from a mark on, each disk has a bitmap of the blocks that were written.
+ * marks.h - change tracking with QEMU's dirty bitmaps. A "mark" is a set of bitmaps, one per disk, that
+ * record the blocks written since one point.
  *
- * A mark has the number of the point at which it was made. Its bitmaps are called clusterd-NUMBER-DISK, those
- * of backups clusterd-backup-NUMBER-DISK. They live as long as QEMU does; those of qcow2 images outlive it,
- * and go with the VM wherever it moves.
+ * A mark has the number of the point at which it was created. Its bitmaps are named clusterd-NUMBER-DISK,
+ * or clusterd-backup-NUMBER-DISK for backups. Bitmaps live as long as the QEMU process. Those in qcow2
+ * images are persistent, and follow the VM wherever it moves.
  *
- * One rule makes that no change is ever forgotten: the bitmaps of a point stay until the other site has a
- * later point for good. Whatever failed in between, marks_settle() puts together what all later bitmaps have:
- * too many blocks are sent then, never too few.
+ * One rule ensures that no change is lost: a point's bitmaps are kept until the replica site has durably
+ * stored a later point. After any failure, marks_settle() merges all later bitmaps into them. Too many
+ * blocks may then be sent, but never too few.
  */
 #ifndef CLUSTERD_REPLICA_MARKS_H
 #define CLUSTERD_REPLICA_MARKS_H
@@ -15,26 +16,26 @@
 #include "replica/delta/delta.h"
 #include "base/qmp.h"
 
-#define MARKS_MAX 16 /* of one disk; more are leftovers that nothing of ours makes */
+#define MARKS_MAX 16 /* per disk; clusterd never creates more */
 
 struct mark {
     uint64_t number;
-    uint64_t dirty; /* bytes that were written since, in whole blocks */
-    bool sound;     /* QEMU was not killed while it counted */
-    bool counts;    /* … still */
-    char node[64];  /* where the bitmap is: that of the disk itself, or of an image below it */
+    uint64_t dirty; /* bytes written since the mark, in whole blocks */
+    bool sound;     /* not inconsistent, as after QEMU was killed */
+    bool counts;    /* still recording writes */
+    char node[64];  /* the block node with the bitmap: the top image or a backing file */
 };
 
 struct mark_disk {
-    char name[32];   /* the disk's target: vda */
-    char device[64]; /* its alias in the domain XML: virtio-disk0 */
-    bool backup;     /* its marks are those of backups, which a replica knows nothing of */
-    bool no_file;    /* a block device or network disk: no bitmap is stored in it (STORAGE_TRACK) */
-    bool read_only;  /* QEMU cannot change the bitmaps that are stored in it, so they are ignored */
-    /* what marks_look() finds */
-    char node[64]; /* QEMU's name of its uppermost image */
+    char name[32];   /* the disk's target, such as vda */
+    char device[64]; /* its alias in the domain XML, such as virtio-disk0 */
+    bool backup;     /* use the backup marks, which are separate from replication's */
+    bool no_file;    /* a block device or network disk, which stores no bitmaps (STORAGE_TRACK) */
+    bool read_only;  /* stored bitmaps are ignored, because QEMU cannot change them */
+    /* Set by marks_look(). */
+    char node[64]; /* QEMU's node name of the top image */
     uint64_t size;
-    bool keeps; /* bitmaps are stored in the image when QEMU ends */
+    bool keeps; /* bitmaps are saved in the image when QEMU exits */
     struct mark mark[MARKS_MAX];
     unsigned marks;
 };
@@ -44,27 +45,31 @@ struct mark_disks {
     unsigned disks;
 };
 
-/* Looks at all of them, by their name and device. RC_NOT_FOUND: the VM has no such disk (any more). */
+/* Queries QEMU for each disk's node, size and marks. Returns RC_NOT_FOUND if the VM lacks one of the
+ * disks. */
 int marks_look(const struct qmp *q, struct mark_disks *d, struct err *e);
-/* The newest mark of any disk, 0: there is none. */
+/* Returns the number of the newest mark on any disk, or 0 if there is none. */
 uint64_t marks_newest(const struct mark_disks *d);
-/* The size of all disks together. */
+/* Returns the total size of the disks. */
 uint64_t marks_size(const struct mark_disks *d);
-/* Bytes that were written since a mark; before marks_settle() what later ones have counts twice. */
+/* Returns the bytes written since a mark. Before marks_settle(), a block in several bitmaps counts once
+ * for each. */
 uint64_t marks_dirty(const struct mark_disks *d, uint64_t since);
 /*
- * From here on the mark `keep` has all that was written since it was made, and goes on counting; all others
- * are gone. 0: all go. RC_NOT_FOUND: a disk has no sound bitmap of it, and nothing has changed: its blocks
- * have to be compared. After RC_OK d is as marks_look() would find it, the dirty bytes of `keep` included.
+ * Merges all later marks into `keep`, lets it continue recording, and removes all others. With 0, removes
+ * all marks. Returns RC_NOT_FOUND and changes nothing if a disk has no valid bitmap for `keep`; the caller
+ * must then compare the blocks. After RC_OK, `d` is up to date, including the dirty bytes of `keep`.
  */
 int marks_settle(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e);
 
-/* By what d has, that mark alone counts, whatever older ones there are: the next one may be made. */
+/* True if, according to `d`, `keep` is the newest mark and is recording, so that the next mark may be
+ * created. */
 bool marks_are_settled(const struct mark_disks *d, uint64_t keep);
 
-/* The bitmap's name. */
+/* Builds the name of a mark's bitmap on one disk. */
 void mark_name(char out[80], uint64_t number, const struct mark_disk *disk);
-/* The steps of a transaction that make a mark, and let the one before (0: none) count no more. */
+/* Appends the transaction actions that create mark `number` and stop the recording of mark `since` (0 for
+ * none). */
 void marks_steps(const struct mark_disks *d, uint64_t since, uint64_t number, struct json_object *steps);
 
 #endif

@@ -6,12 +6,12 @@
 
 #include "common/rc.h"
 
-#define BUSY_MS     5000   /* another job has the VM */
-#define RETRY_MS    5000   /* after the first failure; it doubles … */
-#define RETRY_MAX   300000 /* … up to this */
-#define ASK_MS      10000  /* H2: until a site that did not answer is asked again */
-#define LATE_CYCLES 3      /* a replica is behind when its newest point is older than so many cycles … */
-#define LATE_MS     60000  /* … and this */
+#define BUSY_MS     5000   /* retry delay while another job uses the VM */
+#define RETRY_MS    5000   /* delay after the first failure; doubles each time */
+#define RETRY_MAX   300000 /* maximum retry delay */
+#define ASK_MS      10000  /* delay before a failed takeover query is repeated (H2) */
+#define LATE_CYCLES 3      /* a replica is behind if its newest point is this many cycles old */
+#define LATE_MS     60000  /* minimum age at which a replica counts as behind */
 
 const struct work_vm *schedule_vm(const struct work *w, const char *uuid)
 {
@@ -47,7 +47,7 @@ int schedule_update(struct schedule *s, const struct work *w, int64_t now)
         if (known != NULL) {
             next[n] = *known;
             if ((w->vm[i].off && !known->off) || w->vm[i].asked != known->asked) {
-                next[n].due = now; /* somebody may wait for it */
+                next[n].due = now; /* a failover or a start may be waiting */
             }
             next[n].asked = w->vm[i].asked;
             next[n].off = w->vm[i].off;
@@ -61,7 +61,7 @@ int schedule_update(struct schedule *s, const struct work *w, int64_t now)
     }
     for (unsigned i = 0; i < s->turns; i++) {
         if (s->turn[i].runs && schedule_vm(w, s->turn[i].uuid) == NULL) {
-            next[n++] = s->turn[i]; /* until its cycle has ended */
+            next[n++] = s->turn[i]; /* kept until its task has finished */
         }
     }
     free(s->turn);
@@ -85,7 +85,8 @@ bool schedule_may_copy(const struct schedule *s)
     return n < SCHEDULE_AT_ONCE;
 }
 
-/* H1: one that another site wants sends the rest, once it is off, if that site still waits for it. */
+/* During a failover, a stopped VM sends its last changes only while the replica site still requests it
+ * (H1). */
 static bool may_send(const struct turn *t, const struct work_vm *vm)
 {
     if (vm->leaving) {
@@ -145,7 +146,7 @@ void schedule_ended(struct turn *t, const struct work_vm *vm, int rc, const stru
     if (vm == NULL) {
         return;
     }
-    if (t->rests && !vm->off) { /* it was ended, for the VM is to start */
+    if (t->rests && !vm->off) { /* the cycle was killed so that the VM can start */
         t->due = now;
         return;
     }
@@ -170,7 +171,7 @@ void schedule_asked(struct turn *t, const struct work_vm *vm, int rc, const stru
     t->due = now + (rc != RC_OK ? ASK_MS : vm == NULL || vm->asked != 0 ? 0 : vm->every_ms);
 }
 
-/* A bad line and a VM that is busy pass by themselves; the others need somebody. */
+/* True for an error that clears without an operator, such as a network failure or a busy VM. */
 static bool is_passing(int rc)
 {
     return rc == RC_UNREACHABLE || rc == RC_TIMED_OUT || rc == RC_BUSY || rc == RC_NOT_FOUND;
@@ -188,9 +189,9 @@ bool schedule_judge(struct turn *t, const struct work_vm *vm, int64_t now)
 
     late = late > LATE_MS ? late : LATE_MS;
     if (vm->asked != 0 ? t->failures == 0 : vm->paused || (!vm->running && !vm->off)) {
-        return false; /* what was said last still holds */
+        return false; /* the last report still applies */
     }
-    if (vm->asked != 0 /* H2: it is down for that */ ||
+    if (vm->asked != 0 /* the VM cannot start (H2) */ ||
         (!t->whole && t->failures > 0 && !is_passing(t->err.rc))) {
         say(t, "failed", t->err.msg);
     } else if (t->whole) {

@@ -1,5 +1,6 @@
 /*
- * schedule.h - which VM's cycle is next, and what is to be told of its replica. Pure: times are given.
+ * schedule.h - decides which VM's cycle runs next, and which replica health to report. Does no I/O; the
+ * caller passes in the time.
  */
 #ifndef CLUSTERD_REPLICA_SCHEDULE_H
 #define CLUSTERD_REPLICA_SCHEDULE_H
@@ -7,29 +8,29 @@
 #include "replica/send/cycle.h"
 #include "replica/protocol/work.h"
 
-#define SCHEDULE_AT_ONCE 4 /* cycles; and as many that read everything */
+#define SCHEDULE_AT_ONCE 4 /* parallel cycles; the same number of full copies may run besides */
 
-/* A VM with a replica, as long as it is this node's. Times are milliseconds of a clock that nobody sets. */
+/* The scheduling state of one replicated VM that this node owns. Times are monotonic milliseconds. */
 struct turn {
     char uuid[40];
-    int64_t due, since;                  /* since: it is known here */
-    bool runs;                           /* its cycle does */
-    bool copies;                         /* … and reads everything */
-    bool rests;                          /* … of a VM that is off */
-    bool off;                            /* as it was last seen */
-    bool told;                           /* H1: the other site has heard that it comes with its memory */
-    bool whole;                          /* it is off, and the other site has all that it has written */
-    bool wanted;                         /* H1: the other site has just said that it still waits for it */
-    uint64_t changed;                    /* the VM's, when its last cycle began */
-    uint64_t asked;                      /* … and what was asked about it when it was last seen */
-    uint64_t sync;                       /* the operator's last wish that was heard */
-    unsigned failures;                   /* in a row */
-    struct err err;                      /* of the last one */
-    int64_t safe;                        /* the moment of the newest point at the other site; 0: not known */
-    int64_t proven_ms;                   /* of the clock: when a copy came up there; 0: not known */
-    char unproven[512];                  /* why it did not the last time; "": it did */
-    char state[12], text[512];           /* as they are */
-    char told_state[12], told_text[512]; /* … and as clusterd was told */
+    int64_t due, since;                  /* time of the next cycle; time when scheduling began */
+    bool runs;                           /* a task for this VM is running */
+    bool copies;                         /* its cycle is making a full copy */
+    bool rests;                          /* its cycle began while the VM was stopped */
+    bool off;                            /* work_vm.off at the last update */
+    bool told;                           /* the replica site knows that the VM comes with its memory (H1) */
+    bool whole;                          /* the VM is stopped, and the replica has all its writes */
+    bool wanted;                         /* the replica site has just confirmed its failover request (H1) */
+    uint64_t changed;                    /* work_vm.changed when the last cycle began */
+    uint64_t asked;                      /* work_vm.asked at the last update */
+    uint64_t sync;                       /* the last handled work_vm.sync */
+    unsigned failures;                   /* consecutive failures */
+    struct err err;                      /* the last failure */
+    int64_t safe;                        /* time of the replica's newest point; 0 if unknown */
+    int64_t proven_ms;                   /* wall-clock time of the last passed boot test; 0 if unknown */
+    char unproven[512];                  /* why the last boot test failed; "" if it passed */
+    char state[12], text[512];           /* the current health */
+    char told_state[12], told_text[512]; /* the health last reported to clusterd */
 };
 
 struct schedule {
@@ -37,26 +38,26 @@ struct schedule {
     unsigned turns;
 };
 
-/* VMs come and go with the work. RC_OK or RC_NO_MEMORY. */
+/* Adds and removes VMs to match the work. Returns RC_OK or RC_NO_MEMORY. */
 int schedule_update(struct schedule *s, const struct work *w, int64_t now);
 void schedule_fini(struct schedule *s);
-/* The VM whose cycle is to begin now, the longest overdue first; NULL: none. The caller sets runs. */
+/* Returns the most overdue VM whose cycle may start now, or NULL. The caller must set its `runs`. */
 struct turn *schedule_next(const struct schedule *s, const struct work *w, int64_t now);
-/* Whether the other site is to be asked about the VM now (H1, H2). */
+/* True if the replica site should now be asked whether it has taken the VM over (H1, H2). */
 bool schedule_asks(const struct turn *t, const struct work_vm *vm, int64_t now);
-/* Whether one more may read everything. */
+/* True if another full copy may start. */
 bool schedule_may_copy(const struct schedule *s);
 struct turn *schedule_find(const struct schedule *s, const char *uuid);
 /*
- * The cycle that began at `begin` has ended with rc. age_ms: of the newest point at the other site; -1: not
- * known.
+ * Records the result `rc` of the cycle that started at `begin`. age_ms is the age of the replica's newest
+ * point, or -1 if unknown.
  */
 void schedule_ended(struct turn *t, const struct work_vm *vm, int rc, const struct err *e, int64_t age_ms,
                     int64_t begin, int64_t now);
-/* H2: the other site was asked whether it has taken the VM over: because that has to be known, or now and
- * then while the VM is off and nothing else would tell. */
+/* Records the result of asking the replica site whether it has taken the VM over (H2). The site is asked
+ * when clusterd needs the answer, and periodically while the VM is stopped and runs no cycles. */
 void schedule_asked(struct turn *t, const struct work_vm *vm, int rc, const struct err *e, int64_t now);
-/* Judges the replica; true: t->state and t->text are not what clusterd was told. */
+/* Updates the replica's health in t->state and t->text. Returns true if it must be reported to clusterd. */
 bool schedule_judge(struct turn *t, const struct work_vm *vm, int64_t now);
 
 const struct work_vm *schedule_vm(const struct work *w, const char *uuid);

@@ -12,10 +12,10 @@
 #include "common/rc.h"
 
 #define CONNECT_MS  15000
-#define SUMS_MAX    (MESSAGE_DATA_MAX / 16) /* of one question */
+#define SUMS_MAX    (MESSAGE_DATA_MAX / 16) /* checksums per request */
 #define PIECE_MAX   (256 * 1024)
 #define PIECE_MIN   1024
-#define PIECES_A_S  4 /* with a limit: the other site never waits long for the next one */
+#define PIECES_A_S  4 /* pieces per second under a limit, so the peer does not time out */
 #define NS_A_SECOND 1000000000LL
 
 void send_begin(struct sender *s, const struct work *work, const struct work_vm *vm, const char *pki)
@@ -37,9 +37,10 @@ static void is_alive(const struct sender *s)
     }
 }
 
-/* ---- questions and answers ---- */
+/* ---- requests and replies ---- */
 
-/* The answer to what was sent: of type `wanted`, or RC_FAILED; or the error that it says. */
+/* Receives a reply of type `wanted`. Returns the peer's error code for an error reply, or RC_FAILED for
+ * another type. */
 static int hear(struct sender *s, const char *wanted, struct json_object **answer, void *data, size_t *len,
                 struct err *e)
 {
@@ -81,7 +82,7 @@ static int say_hello(struct sender *s, struct err *e)
     return rc;
 }
 
-/* The n-th of the site's addresses; false: it has fewer. */
+/* Gets the site's n-th address. Returns false if it has fewer. */
 static bool address_of(const struct work_site *site, unsigned n, char out[256])
 {
     const char *p = site->addresses;
@@ -106,8 +107,8 @@ static int try_address(struct sender *s, const char *address, long ms, struct er
 }
 
 /*
- * Any host of the site will do, but one may be down or lack the volume; so each VM begins with another one,
- * and goes on to the next. Where none helps all causes are named.
+ * Connects to any host of the site. A host may be down or lack the volume, so all addresses are tried,
+ * starting at one derived from the VM's UUID. If all fail, the error lists every cause.
  */
 static int open_line(struct sender *s, struct err *e)
 {
@@ -161,7 +162,8 @@ static struct json_object *about(const struct sender *s, const char *type)
     return m;
 }
 
-/* Asks m, which is taken over. A line that has died since the last question is no reason to give up. */
+/* Sends the request `m`, taking ownership of it, and receives the reply. Reconnects once if an existing
+ * connection has died. */
 static int ask(struct sender *s, struct json_object *m, const char *wanted, struct json_object **answer,
                void *data, size_t *len, struct err *e)
 {
@@ -206,7 +208,7 @@ int send_state(struct sender *s, struct sent *out, struct err *e)
     return rc;
 }
 
-/* ---- a planned switch ---- */
+/* ---- planned failover ---- */
 
 int send_wishes(struct sender *s, struct wish out[WISHES_MAX], unsigned *n, struct err *e)
 {
@@ -300,18 +302,19 @@ int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, stru
     return rc;
 }
 
-/* ---- a delta ---- */
+/* ---- sending files ---- */
 
-/* One that is being sent. */
+/* A file transfer in progress. */
 struct stream {
     int fd;
     uint64_t at, size;
-    uint64_t limit; /* of this hour, since … */
+    uint64_t limit; /* the current limit in bytes per second, in force since `begin` */
     struct timespec begin;
-    uint64_t from; /* … and there */
+    uint64_t from; /* the offset at `begin` */
 };
 
-/* Another limit may have come with the hour: it is counted from here on. */
+/* Applies the bandwidth limit for this time of day. If it has changed, pacing restarts from the current
+ * offset. */
 static void take_limit(struct stream *t, const struct work_vm *vm, bool first)
 {
     time_t now = time(NULL);
@@ -328,7 +331,7 @@ static void take_limit(struct stream *t, const struct work_vm *vm, bool first)
     }
 }
 
-/* Waits until the limit allows what has been sent. */
+/* Sleeps until the data sent so far is within the bandwidth limit. */
 static void pace(const struct stream *t)
 {
     struct timespec until = t->begin;
@@ -368,7 +371,8 @@ static int put_piece(struct sender *s, struct stream *t, uint8_t *data, struct e
     return rc;
 }
 
-/* Until all is sent, or the other site says something: then it does not want the rest. */
+/* Sends the rest of the file. Stops early if the other site sends a message, which means that it rejects
+ * the data. */
 static int stream(struct sender *s, struct stream *t, void (*progress)(void *ctx, uint64_t bytes), void *ctx,
                   struct err *e)
 {
@@ -392,7 +396,8 @@ static int stream(struct sender *s, struct stream *t, void (*progress)(void *ctx
     return rc;
 }
 
-/* m (taken over) offers the first `size` bytes of fd: what is missing there is sent. */
+/* Offers the first `size` bytes of `fd` with the message `m`, and sends what the other site lacks. Takes
+ * ownership of `m`. */
 static int send_file(struct sender *s, struct json_object *m, int fd, off_t size,
                      void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
 {
@@ -417,7 +422,7 @@ static int send_file(struct sender *s, struct json_object *m, int fd, off_t size
     if (rc == RC_OK) {
         json_object_put(answer);
     } else {
-        send_end(s); /* in the middle of a file nothing else can be said */
+        send_end(s); /* the protocol cannot recover in the middle of a file */
     }
     return rc;
 }

@@ -32,7 +32,7 @@
 #define X(text)  ((const xmlChar *)(text))
 #define PID_FILE "/run/libvirt/qemu/%s.pid"
 
-/* ---- its disks ---- */
+/* ---- the VM's disks ---- */
 
 static bool is_wanted(const char *only, const char *target)
 {
@@ -51,7 +51,7 @@ static bool is_file(const struct domain_disk *disk)
     return strcmp(disk->type, "block") != 0 && strcmp(disk->type, "network") != 0;
 }
 
-/* A disk of the guest, and not a CD-ROM, a passed-through LUN, a shared disk or a backing file. */
+/* True for a regular disk: not a CD-ROM, a passed-through LUN, a shared disk or a backing file. */
 static bool is_guest_disk(const struct domain_disk *disk)
 {
     return disk->below == 0 && strcmp(disk->device, "disk") == 0 && !(disk->shareable && disk->writable);
@@ -132,7 +132,7 @@ static bool has_agent(const struct domain *d)
     return false;
 }
 
-/* offline: the domain is make_domain()'s, which opens some of the VM's writable disks read-only. */
+/* With `offline`, the domain is the helper from make_domain(), which opens some writable disks read-only. */
 static int read_disks(struct source *s, const char *only, bool offline, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(s->dom, 0);
@@ -156,7 +156,8 @@ static int read_disks(struct source *s, const char *only, bool offline, struct e
     return rc;
 }
 
-/* What the other site can start it from: the running VM's TPM is a connection to an emulator of this host. */
+/* Reads a definition that the other site can start. The running VM's TPM connects to an emulator on this
+ * host, so that is converted back. */
 static int read_definition(struct source *s, struct err *e)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(s->dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
@@ -175,9 +176,10 @@ static int read_definition(struct source *s, struct err *e)
     return rc;
 }
 
-/* ---- its QEMU ---- */
+/* ---- the VM's QEMU process ---- */
 
-/* The user that it runs as is asked for nowhere: a host may have its own for each VM. */
+/* Reads the user and group from the QEMU process itself, because a host may use a different user for each
+ * VM. */
 static int find_user(struct source *s, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -198,7 +200,7 @@ static int find_user(struct source *s, struct err *e)
     return rc;
 }
 
-/* QEMU makes the socket, so the folder is its user's. */
+/* Creates the directory for the NBD socket. QEMU creates the socket, so its user must own the directory. */
 static int make_folder(struct source *s, const char *uuid, struct err *e)
 {
     char folder[100];
@@ -248,22 +250,23 @@ int source_open(struct source *s, const char *uuid, const char *only, const char
     return open_domain(s, uuid, only, folder, leaving, e);
 }
 
-/* ---- a VM that is off ---- */
+/* ---- a stopped VM ---- */
 
-#define MEMORY    "64" /* MiB; no guest ever sees it */
+#define MEMORY    "64" /* MiB for the helper QEMU; no guest uses it */
 #define NAME_ENDS "-replica"
 
 /*
- * D10: QEMU writes its bitmaps into the images, but no guest data. Their new modification times would look
- * like a restored copy to the VM's next start. So each has a mark beside it until it has its old time again.
+ * The helper QEMU writes its bitmaps into the images, but no guest data. At the VM's next start, the new
+ * modification times would look like a restored copy (D10). Each image therefore has a marker file next to
+ * it until its old time is restored.
  */
 struct offline {
-    char uuid[VIR_UUID_STRING_BUFLEN]; /* of the domain that has them open; empty: there is none */
+    char uuid[VIR_UUID_STRING_BUFLEN]; /* of the helper domain; empty if there is none */
     size_t n;
     struct offline_image {
         char path[IMAGE_PATH_SIZE], mark[IMAGE_PATH_SIZE + sizeof IMAGE_OPEN_MARK];
         struct timespec mtime;
-        bool marked; /* by us; else one that was killed has left the mark, and the time is not the VM's */
+        bool marked; /* false if a killed cycle left the marker; mtime is then not the VM's */
     } image[];
 };
 
@@ -280,7 +283,7 @@ static struct offline *mark_images(const struct domain *d)
             strlen(d->disks[i].file) >= sizeof image->path) {
             continue;
         }
-        fd = open(d->disks[i].file, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* NFS gets the current times */
+        fd = open(d->disks[i].file, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* refreshes the times on NFS */
         if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode)) {
             (void)snprintf(image->path, sizeof image->path, "%s", d->disks[i].file);
             (void)snprintf(image->mark, sizeof image->mark, "%s" IMAGE_OPEN_MARK, d->disks[i].file);
@@ -292,7 +295,7 @@ static struct offline *mark_images(const struct domain *d)
     return r;
 }
 
-/* For source_close(): stops that QEMU, and gives the images their modification times back. */
+/* Stops the helper QEMU and restores the images' modification times. */
 static void close_offline(struct source *s)
 {
     struct offline *r = s->offline;
@@ -316,9 +319,9 @@ static void close_offline(struct source *s)
 }
 
 /*
- * S8: QEMU may write qcow2 metadata although no guest runs, and on this storage no image lock stops another
- * host from starting the VM meanwhile. IDE and SATA disks cannot be read-only, so the disk becomes a virtio
- * disk, with an alias that no other disk has.
+ * Makes a disk read-only. QEMU may write qcow2 metadata even while paused, and on this storage no image
+ * lock stops another host from starting the VM (S8). IDE and SATA disks cannot be read-only, so the disk
+ * becomes a virtio disk, with a unique alias.
  */
 static void make_read_only(xmlNode *disk, const char *target)
 {
@@ -333,7 +336,7 @@ static void make_read_only(xmlNode *disk, const char *target)
     (void)xmlNewChild(disk, NULL, X("readonly"), NULL);
 }
 
-/* What stays of a disk: where it is, and how QEMU opens it. */
+/* Copies a <disk> for the helper domain, keeping only its location and how QEMU opens it. */
 static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
 {
     static const char *const gone[] = {"address", "boot", "alias",  "iotune",
@@ -355,7 +358,8 @@ static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
     }
 }
 
-/* A domain that has the VM's disks, and nothing else of it. Owned by the caller; NULL: out of memory. */
+/* Returns the XML of a helper domain that has only the VM's disks. The caller owns it; NULL if out of
+ * memory. */
 static char *make_domain(const struct domain *d)
 {
     xmlDoc *doc = xmlNewDoc(X("1.0"));
@@ -388,7 +392,7 @@ static char *make_domain(const struct domain *d)
     return out;
 }
 
-/* libvirt ends it when this connection does, whatever happens to this process. */
+/* With autodestroy, libvirt stops the helper when the connection closes, even if this process is killed. */
 static int start_paused(virConnectPtr conn, const char *xml, char uuid[VIR_UUID_STRING_BUFLEN], struct err *e)
 {
     AUTO_DOMAIN virDomainPtr dom =
@@ -412,7 +416,7 @@ bool source_may_start_while_open(const char *definition)
         if (!is_guest_disk(disk) || !disk->writable) {
             continue;
         }
-        return !is_file(disk); /* C7: the lock on the first image file keeps the VM from starting */
+        return !is_file(disk); /* the lock on the first image file prevents a start (C7) */
     }
     return false;
 }
@@ -464,14 +468,15 @@ void source_close(struct source *s)
 
 #define LOCKS        "/run/clusterd/freezes"
 #define LOCK_MS      2000
-#define FREEZE_MS    10000 /* a guest may have programs that write something first */
+#define FREEZE_MS    10000 /* guest applications may need time to flush their data */
 #define HOLD_MS      5000
 #define THAW_MS      (24L * 3600 * 1000)
 #define PAUSE_MAX_MS 5000
 
 enum { SAID_FD = 3, UNTIL_FD };
 
-/* This process can outlive the cycle, so it must not keep the cycle's locks and pipes open. */
+/* Closes all but the two pipes. This process can outlive the cycle, so it must not keep the cycle's locks
+ * and pipes open. */
 static bool keep_only(int said, int until)
 {
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -517,7 +522,7 @@ static void thaw_until_thawed(const char *uuid)
     }
 }
 
-/* In a process of its own, one for each VM: a late thaw must not end the next freeze. */
+/* Runs in its own process. A per-VM lock keeps a late thaw from ending the next freeze. */
 static void freeze_and_thaw(const char *uuid, int said, int until)
 {
     struct pollfd end = {.fd = UNTIL_FD, .events = POLLIN};
@@ -537,7 +542,8 @@ static void freeze_and_thaw(const char *uuid, int said, int until)
     if (write(SAID_FD, held ? "y" : "n", 1) == 1 && held) {
         (void)poll(&end, 1, HOLD_MS);
     }
-    /* Also after an error: some file systems may be frozen, and a request that timed out may still run. */
+    /* Thaw even after an error: some file systems may be frozen, and a request that timed out may still
+     * run. */
     if (virDomainFSThaw(dom, NULL, 0, 0) < 0 &&
         !(refused && guest_agent_failure(virGetLastError()) == GUEST_AGENT_REFUSED)) {
         thaw_until_thawed(uuid);
@@ -583,7 +589,7 @@ void freeze_guest(void *ctx, bool hold)
         begin_freeze(f);
     } else if (f->pid > 0) {
         (void)close(f->until);
-        (void)waitpid(f->pid, NULL, WNOHANG); /* its agent may hang */
+        (void)waitpid(f->pid, NULL, WNOHANG); /* do not block: the guest agent may hang */
         f->pid = -1;
     }
 }

@@ -1,4 +1,4 @@
-/* source.h - a VM on this host that is to be replicated, as a cycle needs it. */
+/* source.h - opens a VM on this host as the source of a replication or backup cycle. */
 #ifndef CLUSTERD_REPLICA_SOURCE_H
 #define CLUSTERD_REPLICA_SOURCE_H
 
@@ -14,60 +14,63 @@ struct source {
     struct mark_disks disks;
     struct capture capture;
     char socket[128], uuid[40];
-    char *xml;               /* its definition; owned */
-    bool agent;              /* the guest has one that answers */
-    virConnectPtr keeper;    /* of a VM that is off: its QEMU ends with this; else NULL */
-    struct offline *offline; /* likewise: what source_close() needs; owned */
+    char *xml;               /* the VM's definition; owned */
+    bool agent;              /* the guest agent is connected */
+    virConnectPtr keeper;    /* for a stopped VM, keeps the helper QEMU alive; else NULL */
+    struct offline *offline; /* for a stopped VM, cleanup data for source_close(); owned */
 };
 
 /*
- * uuid: of the VM. only: the targets of its disks that are wanted, as in "vda vdb"; "": all that it writes
- * to. folder: the spool's, for what QEMU puts aside. leaving: the agent that is at work on the VM waits for
- * this (agents/move/last_cycle.h). RC_OK; RC_NOT_FOUND: it does not run here; RC_BUSY: an
- * agent is at work on it; RC_REFUSED: a disk of it cannot be replicated. source_close() in any case.
+ * Opens a running VM. `only` lists the disks to copy, as in "vda vdb", or is "" for all writable disks.
+ * `folder` is the spool directory, which holds the fleecing images. `leaving` means that the agent that
+ * has locked the VM is waiting for this cycle (agents/move/last_cycle.h).
+ *
+ * Returns RC_OK; RC_NOT_FOUND if the VM is not running here; RC_BUSY if an agent has locked it; RC_REFUSED
+ * if a disk cannot be replicated. Always call source_close() afterwards.
  */
 int source_open(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
                 struct err *e);
 void source_close(struct source *s);
-/* RC_REFUSED: a wanted disk is missing from s->disks, because the guest sends its SCSI commands directly. */
+/* Returns RC_REFUSED if a selected disk is missing from s->disks, because it is a passed-through LUN or is
+ * shared. */
 int source_check_passthrough(const struct source *s, const char *only, struct err *e);
 
-/* ---- a VM that is off ---- */
+/* ---- a stopped VM ---- */
 
 /*
- * A VM that is off, as a cycle needs it: what it has written before its end has to get to the other
- * site, too.
+ * A stopped VM also needs a cycle, because its last writes must reach the replica site.
  *
- * Its disks are in a QEMU of their own, which stands paused from its start to its end, so no guest runs. It
- * holds their image locks: whoever starts the VM meanwhile is refused by them for a moment (C7), until the
- * replicator has heard of that and ends the cycle. Block devices and network disks may have no such lock, so
- * that QEMU never writes to them, and the cycle is discarded if the VM has started (sender.stayed_off).
+ * A helper QEMU opens its disks and always stays paused, so no guest code runs. The helper holds the image
+ * locks, so a start of the VM is refused briefly (C7), until the replicator notices and kills the cycle.
+ * Block devices and network disks may have no such lock. The helper therefore never writes to them, and
+ * the cycle is discarded if the VM has started (sender.stayed_off).
  */
 
-/* True if no image lock is known to keep the VM off, so that the cycle needs sender.stayed_off. */
+/* True if no image lock is known to prevent the VM's start, so that the cycle needs sender.stayed_off. */
 bool source_may_start_while_open(const char *definition);
-/* As source_open(), by the VM's definition. source_close() in any case: its QEMU ends with the connection. */
+/* Like source_open(), for a stopped VM with this definition. Always call source_close(), which stops the
+ * helper QEMU. */
 int source_open_offline(struct source *s, const char *definition, const char *only, const char *folder,
                         struct err *e);
 
 /* ---- freezing the guest ---- */
 
 /*
- * A guest holds its file systems still for the moment of a recovery point, by its agent.
+ * The guest agent freezes the file systems for the instant of a recovery point.
  *
- * A guest that stays frozen is as good as dead. So a process of its own thaws it: when it is told to, when
- * whoever asked has died, or after some seconds. It repeats the request until the guest is thawed.
+ * A guest that stays frozen is unusable, so a separate process thaws it: on request, when the caller has
+ * died, or after a few seconds. That process repeats the thaw until it succeeds.
  */
 
 struct freeze {
     const char *uuid; /* of the VM */
-    bool held;        /* it was still at the last moment */
+    bool held;        /* the last freeze succeeded */
     pid_t pid;
-    int until; /* closed: it may go on */
+    int until; /* closing this pipe thaws the guest */
 };
 
-/* hold: the guest is still when this returns, if its agent could do it (held); else it goes on. ctx is a
- * struct freeze: see struct capture. */
+/* The freeze callback of struct capture; `ctx` is a struct freeze. With `hold`, freezes the guest and sets
+ * `held` on success. Otherwise thaws it. */
 void freeze_guest(void *ctx, bool hold);
 
 #endif

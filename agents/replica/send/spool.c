@@ -35,7 +35,7 @@ int spool_open(struct spool *s, const char *volume, const char *uuid, struct err
     if (rc == RC_OK) {
         char ours[4096];
 
-        /* QEMU's user opens files here by their names, and can list none. */
+        /* QEMU's user must be able to open files here by name, but not to list them. */
         (void)snprintf(ours, sizeof ours, FOLDER, volume);
         (void)chmod(ours, 0711);
     }
@@ -84,7 +84,8 @@ uint64_t spool_free_bytes(const struct spool *s)
     return statvfs(s->folder, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
 }
 
-/* The spool is on a volume of VMs, which pause when it is full. Parts become smaller as it fills up. */
+/* Limits the size of the next part by the free space. The spool shares a volume with VMs, which pause when
+ * it is full. */
 static int fit_part(struct spool *s, struct err *e)
 {
     uint64_t free_bytes = spool_free_bytes(s);
@@ -156,9 +157,9 @@ int spool_finish(struct spool *s, bool last, struct err *e)
     return rc == RC_OK ? close_file(s, last, e) : rc;
 }
 
-/* ---- what waits ---- */
+/* ---- the spooled files ---- */
 
-/* Calls see() for each file, in no order. */
+/* Calls see() for each spooled file, in no particular order. */
 static void each_file(const struct spool *s,
                       void (*see)(void *ctx, const char *path, uint64_t point, uint32_t part), void *ctx)
 {

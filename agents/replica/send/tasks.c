@@ -44,14 +44,15 @@ void task_alive(void)
     (void)alarm(TASK_SILENT_S);
 }
 
-/* The replicator's own signals are blocked, and read by its loop. */
+/* Makes the child die with its parent, and unblocks the signals that the replicator's loop reads from a
+ * signalfd. */
 static void become_task(pid_t parent)
 {
     sigset_t none;
 
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) {
-        _exit(1); /* it has died before that */
+        _exit(1); /* the parent died before prctl() */
     }
     (void)sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
@@ -62,7 +63,7 @@ int tasks_run(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx,
 {
     pid_t parent = getpid(), pid;
 
-    t->rc = RC_FAILED; /* until it says otherwise */
+    t->rc = RC_FAILED; /* in case the child dies without a result */
     pid = fork();
     if (pid == 0) {
         become_task(parent);
@@ -73,7 +74,7 @@ int tasks_run(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx,
         t->kind = TASK_NONE;
         return err_set(e, RC_FAILED, "cannot start a process: %s", strerror(errno));
     }
-    t->pid = pid; /* by this process alone: the memory is shared */
+    t->pid = pid; /* only the parent sets this, because the memory is shared */
     return RC_OK;
 }
 

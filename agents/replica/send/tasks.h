@@ -1,6 +1,6 @@
 /*
- * tasks.h - what the replicator does beside its loop: each in a process of its own, so that a libvirt, a disk
- * or a line that hangs holds up nothing else. All are bounded in number, and end when the replicator does.
+ * tasks.h - runs the replicator's tasks in child processes, so that a hung libvirt, disk or connection
+ * blocks nothing else. The number of tasks is limited, and all of them die with the replicator.
  */
 #ifndef CLUSTERD_REPLICA_TASKS_H
 #define CLUSTERD_REPLICA_TASKS_H
@@ -12,38 +12,40 @@
 #include "replica/send/cycle.h"
 
 #define TASKS_MAX     160
-#define TASKS_LINES   128 /* of them, connections that were accepted */
-#define TASK_SILENT_S 600 /* one that has done nothing for so long is ended */
+#define TASKS_LINES   128 /* maximum tasks for incoming connections */
+#define TASK_SILENT_S 600 /* a task without progress for this long is killed */
 
 enum task_kind { TASK_NONE, TASK_LINE, TASK_CYCLE, TASK_ASK, TASK_GREET, TASK_HEAR, TASK_PROVE };
 
-/* In memory that is shared with its process. */
+/* A task's state, in memory shared with its process. */
 struct task {
     enum task_kind kind;
     pid_t pid;
-    char uuid[40], name[NAME_SIZE]; /* of the VM that it is about */
-    char site[NAME_SIZE];           /* … and the site */
+    char uuid[40], name[NAME_SIZE]; /* of the task's VM */
+    char site[NAME_SIZE];           /* the task's site */
     int64_t begin;
     int rc;
     struct cycle_news news; /* of a cycle */
-    bool paired;            /* the other site has taken our secret */
-    uint64_t asked;         /* H2: the question, and its answer */
+    bool paired;            /* the other site has accepted our secret */
+    uint64_t asked;         /* number of the takeover query; taken_over is its answer (H2) */
     bool taken_over;
-    bool open; /* H1: the other site has not decided yet */
+    bool open; /* the failover request is still pending (H1) */
 };
 
 struct tasks {
-    struct task *task; /* TASKS_MAX, shared */
+    struct task *task; /* TASKS_MAX entries, in shared memory */
 };
 
 int tasks_begin(struct tasks *t, struct err *e);
-/* A free one of that kind; NULL: there are as many as there may be. */
+/* Allocates a task of this kind. Returns NULL if the limit is reached. */
 struct task *tasks_new(struct tasks *t, enum task_kind kind);
-/* Runs `work` in a process; t->rc is what it returns. RC_OK, or the task is free again. */
+/* Runs `work` in a child process, which stores the result in t->rc. If that cannot be started, frees the
+ * task. */
 int tasks_run(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx, struct err *e);
-/* One that has ended since the last call, or NULL. The caller frees it by kind = TASK_NONE. */
+/* Returns a task that has finished, or NULL. The caller frees it by setting kind to TASK_NONE. */
 struct task *tasks_ended(struct tasks *t);
-/* For work that goes on (struct sender): else it is ended after TASK_SILENT_S. */
+/* Signals progress from within a task (see struct sender). Without that, the task is killed after
+ * TASK_SILENT_S. */
 void task_alive(void);
 
 #endif

@@ -10,7 +10,7 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-/* The card's network or bridge gets its name here. */
+/* Replaces the interface's network or bridge with its name at this site. */
 static void rename_network(xmlNode *card, struct json_object *networks)
 {
     static const char *const names[] = {"network", "bridge", "dev"};
@@ -27,7 +27,7 @@ static void rename_network(xmlNode *card, struct json_object *networks)
     }
 }
 
-/* H3: nothing of production hears of it. */
+/* Keeps a test copy's interface away from the production networks (H3). */
 static void isolate(xmlNode *card, const char *network)
 {
     xmlNode *source = xml_child(card, "source", true), *link = xml_child(card, "link", true);
@@ -72,7 +72,7 @@ char *adapt_text(xmlDoc *doc, struct err *err)
     return out;
 }
 
-/* It is another VM than the one that it was copied from. */
+/* A copy must not have the UUID of the original VM. */
 static void drop_uuid(xmlNode *root)
 {
     xmlNode *uuid = xml_child(root, "uuid", true);
@@ -87,7 +87,7 @@ static bool is_called(const xmlNode *n, const char *name)
     return n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, name) == 0;
 }
 
-/* Two VMs of one host cannot write to one file: what its serial ports say goes to its own console alone. */
+/* Redirects file-backed serial ports to a pty, because two VMs on one host cannot write to the same file. */
 static void free_consoles(xmlNode *devices)
 {
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
@@ -130,9 +130,9 @@ char *adapt_definition(const char *xml, struct json_object *networks, bool test,
     return out;
 }
 
-/* ---- a copy that only has to come up ---- */
+/* ---- a copy for a boot test ---- */
 
-/* A card without a link, for which the host needs no network. */
+/* Turns the interface into a disconnected one that needs no host network. */
 static void unplug(xmlNode *card)
 {
     static const char *const gone[] = {"source", "link", "vlan", "mtu"};
@@ -181,10 +181,11 @@ char *adapt_for_proof(const char *xml, const char *console, struct err *err)
 /* ---- sanitizing ---- */
 
 /*
- * The definition of a VM that came from another site (H3).
+ * Sanitizes the definition of a VM from another site (H3).
  *
- * Only what is known to name nothing of a host stays: who may send replicas here must not be able to name a
- * file, a device or a program of this host by them. Networks are mapped by whoever adds the VM.
+ * Only allow-listed elements that refer to nothing on the host are kept. A site that may send replicas
+ * must not be able to name a file, device or program on this host. Networks are mapped later, when the VM
+ * is added.
  */
 
 typedef const char *const words;
@@ -213,7 +214,7 @@ static bool is_one_of(const char *word, words *list)
     return *list != NULL;
 }
 
-/* Elements that are in a namespace are programs' own: the arguments of QEMU are such. */
+/* Removes all children that are not in `list`. Also removes namespaced extensions, such as QEMU arguments. */
 static void keep_only(xmlNode *parent, words *list)
 {
     for (xmlNode *n = parent->children, *next; n != NULL; n = next) {
@@ -254,7 +255,7 @@ static void drop_child(xmlNode *n, const char *name)
 
 /* ---- firmware ---- */
 
-/* What packages bring is the same at each site, and no secret. */
+/* Files from packages are the same at each site, and are not secret. */
 static bool is_from_package(const char *path)
 {
     return strncmp(path, "/usr/share/", strlen("/usr/share/")) == 0 && strstr(path, "..") == NULL;
@@ -277,7 +278,7 @@ static void judge_os(xmlNode *os)
         xmlFree(path);
     }
     attribute(nvram, "template", template);
-    if (nvram != NULL) { /* the VM begins with new variables: their file was the source's */
+    if (nvram != NULL) { /* the path refers to a file at the source site */
         xml_drop(nvram);
     }
     if (is_from_package(template)) {
@@ -285,7 +286,7 @@ static void judge_os(xmlNode *os)
     }
 }
 
-/* ---- devices: false: it is left out ---- */
+/* ---- devices; each function returns false if the device must be removed ---- */
 
 static bool judge_disk(xmlNode *n, const struct placed_disk *disk, unsigned disks)
 {
@@ -294,7 +295,7 @@ static bool judge_disk(xmlNode *n, const struct placed_disk *disk, unsigned disk
 
     attribute(xml_child(n, "target", true), "dev", target);
     if (has_value(n, "device", (words[]){"cdrom", "floppy", NULL})) {
-        keep_only(n, of_disk); /* an empty drive */
+        keep_only(n, of_disk); /* leaves an empty drive */
         drop_child(n, "driver");
         (void)xmlSetProp(n, X("type"), X("file"));
         return true;
@@ -328,7 +329,7 @@ static bool judge_port(xmlNode *n)
     bool channel = strcmp((const char *)n->name, "channel") == 0;
 
     keep_only(n, of_port);
-    if (channel) { /* libvirt finds a place for its socket */
+    if (channel) { /* libvirt chooses the socket's path */
         return has_value(n, "type", (words[]){"unix", "spicevmc", NULL});
     }
     (void)xmlSetProp(n, X("type"), X("pty"));
@@ -398,14 +399,14 @@ static bool judge_device(xmlNode *n, const struct placed_disk *disk, unsigned di
                                                                               : judge_plain(n);
 }
 
-/* ---- all of it ---- */
+/* ---- the whole domain ---- */
 
 static void judge(xmlNode *domain, const struct placed_disk *disk, unsigned disks)
 {
     xmlNode *os, *devices, *sysinfo;
 
     keep_only(domain, of_domain);
-    (void)xmlUnsetProp(domain, X("id")); /* it runs there, not here */
+    (void)xmlUnsetProp(domain, X("id")); /* the runtime ID from the other site */
     os = xml_child(domain, "os", true);
     devices = xml_child(domain, "devices", true);
     sysinfo = xml_child(domain, "sysinfo", true);
@@ -413,7 +414,7 @@ static void judge(xmlNode *domain, const struct placed_disk *disk, unsigned disk
         judge_os(os);
     }
     if (sysinfo != NULL && !has_value(sysinfo, "type", (words[]){"smbios", NULL})) {
-        xml_drop(sysinfo); /* others are files */
+        xml_drop(sysinfo); /* other types can name files */
     }
     for (xmlNode *n = devices != NULL ? devices->children : NULL, *next; n != NULL; n = next) {
         next = n->next;

@@ -17,7 +17,7 @@
 #include "replica/store/store_impl.h"
 
 #define FILE_MAX (64u << 20)
-#define LENGTH   8 /* bytes of it, before the file's own */
+#define LENGTH   8 /* size of the length field before the contents */
 #define MODE     0600
 
 static const struct {
@@ -38,7 +38,7 @@ const char *firmware_disk_file(const char *name)
     return NULL;
 }
 
-/* ---- from files ---- */
+/* ---- reading the state files ---- */
 
 static int add(struct firmware_disks *f, const char *name, const char *path, struct err *e)
 {
@@ -54,7 +54,7 @@ static int add(struct firmware_disks *f, const char *name, const char *path, str
         f->disk[f->disks++].name = name;
         rc = to->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
     }
-    return rc == RC_NOT_FOUND ? RC_OK : rc; /* the VM has not started yet, or never will need it */
+    return rc == RC_NOT_FOUND ? RC_OK : rc; /* the VM has not started yet, or needs no such file */
 }
 
 static int add_tpm(struct firmware_disks *f, const struct domain *d, struct err *e)
@@ -90,9 +90,9 @@ void firmware_disks_fini(struct firmware_disks *f)
     f->disks = 0;
 }
 
-/* ---- into files ---- */
+/* ---- writing the state files ---- */
 
-/* All of it: the disk may have come from another site, so its length is believed only where it fits. */
+/* Reads the whole firmware disk. Validates its length field, because the disk may come from another site. */
 static int read_disk(struct disk *d, uint8_t **data, uint64_t *len, struct err *e)
 {
     uint64_t size = disk_size(d);
@@ -118,7 +118,7 @@ static int read_disk(struct disk *d, uint8_t **data, uint64_t *len, struct err *
                : err_set(e, RC_CORRUPT, "the stored copy of the VM's UEFI variables or TPM state is damaged");
 }
 
-/* Writes that file anew from the disk's qcow2 image. */
+/* Recreates a state file from the firmware disk's qcow2 image. */
 static int firmware_disk_unpack(const char *image, const char *path, struct err *e)
 {
     struct disk *d = NULL;
@@ -143,7 +143,7 @@ static int firmware_disk_unpack(const char *image, const char *path, struct err 
     "This VM was restored and has not started yet. Missing firmware files will be created at its next "      \
     "start.\n"
 
-/* As the agents do with what is from an earlier life of the VM. */
+/* Renames an outdated file to NAME.old, as the agents do. */
 static void set_aside(const char *folder, const char *name)
 {
     char path[PATH], old[PATH + 4];
@@ -153,8 +153,7 @@ static void set_aside(const char *folder, const char *name)
     (void)rename(path, old);
 }
 
-/* Where the VM has a kind of firmware whose file has not come, the agents may make it (agents/vm/firmware.h).
- */
+/* Allows the agents to create the firmware files that were not replicated (agents/vm/firmware.h). */
 static int allow_new(const char *folder, struct err *e)
 {
     char path[PATH];
@@ -188,7 +187,7 @@ int store_firmware(const struct placed_disk *disk, unsigned disks, const struct 
         found++;
     }
     if (rc == RC_OK && found > 0) {
-        set_aside(folder, "snapshots"); /* of disks that it has no more */
+        set_aside(folder, "snapshots"); /* they belong to the VM's former disks */
         rc = found < wanted ? allow_new(folder, e) : files_sync_folder(folder, e);
     }
     return rc;
@@ -196,7 +195,7 @@ int store_firmware(const struct placed_disk *disk, unsigned disks, const struct 
 
 /* ---- test copies ---- */
 
-/* A folder in it stays, and then so does this one. */
+/* Deletes the files in a directory, then the directory if it is empty. Does not recurse. */
 static void delete_folder(const char *folder)
 {
     AUTO_CLOSEDIR DIR *d = opendir(folder);

@@ -1,10 +1,12 @@
 /*
- * firmware_disks.h - what a VM's firmware keeps (domain/firmware.h) goes along with its disks (D4, H3).
+ * firmware_disks.h - replicates a VM's firmware state (domain/firmware.h) together with its disks (D4,
+ * H3).
  *
- * To a delta and to whoever stores it each such file is one more disk, "uefi", "tpm2" or "tpm1": so it
- * belongs to the same points, in the same way. Such a disk has the file's length (8 bytes), its bytes, and
- * zeros up to a whole block. It is read beside the moment of the disks, and not in it; both UEFI and a TPM's
- * emulator write so that a power cut at any time leaves them whole.
+ * Deltas and the store treat each state file as one more disk, named "uefi", "tpm2" or "tpm1", so it
+ * belongs to the same points as the real disks. Such a disk holds the file's length (8 bytes), its
+ * contents, and zero padding up to a whole block. The files are not read at exactly the same instant as
+ * the disks. That is safe, because UEFI and the TPM emulator keep their files consistent even across a
+ * power failure.
  */
 #ifndef CLUSTERD_REPLICA_FIRMWARE_DISKS_H
 #define CLUSTERD_REPLICA_FIRMWARE_DISKS_H
@@ -14,7 +16,7 @@
 #include "common/buf.h"
 #include "common/err.h"
 
-#define FIRMWARE_DISKS 2 /* of one VM, at most */
+#define FIRMWARE_DISKS 2 /* maximum per VM */
 
 struct firmware_disks {
     struct firmware_disk {
@@ -24,20 +26,21 @@ struct firmware_disks {
     unsigned disks;
 };
 
-/* Those of the VM with that definition; a file that is not there yet has none. firmware_disks_fini() in any
- * case. */
+/* Reads the firmware state of the VM with this definition. Skips files that do not exist yet. Always call
+ * firmware_disks_fini() afterwards. */
 int firmware_disks_read(struct firmware_disks *f, const char *definition, struct err *e);
 void firmware_disks_fini(struct firmware_disks *f);
 
-/* The file that such a disk belongs into, below the VM's folder; NULL: it is a disk as any other. */
+/* Returns the file that a firmware disk is restored to, relative to the VM's firmware directory. Returns
+ * NULL for an ordinary disk. */
 const char *firmware_disk_file(const char *name);
 
 /* ---- test copies ---- */
 
-/* A copy for a test begins with a new TPM and new UEFI variables, which end with it. */
+/* A test copy starts with a new TPM and new UEFI variables, which are deleted with the copy. */
 
-/* disks: as `vm show` has had them of the copy, which is no VM any more; or NULL. A failure leaves small
- * files. */
+/* Deletes a removed test VM's firmware state. `disks` is its disk list from `vm show`, or NULL. Errors are
+ * ignored, because they leave only small files. */
 void copy_firmware_delete(struct json_object *disks);
 
 #endif

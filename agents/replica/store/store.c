@@ -36,7 +36,7 @@ void store_site(const char *folder, char out[STORE_PATH])
 
 void store_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
 {
-    int n = snprintf(out, STORE_PATH, "%s/", s->folder); /* fits: see place() */
+    int n = snprintf(out, STORE_PATH, "%s/", s->folder); /* always fits: place() limits the length */
     va_list ap;
 
     va_start(ap, fmt);
@@ -51,7 +51,7 @@ void store_image(const struct store *s, const struct layer_disk *d, char out[STO
 
 bool store_keeps(int64_t before_ms, int64_t time_ms)
 {
-    return before_ms / HOUR_MS != time_ms / HOUR_MS; /* a clock that was set back stops nothing */
+    return before_ms / HOUR_MS != time_ms / HOUR_MS; /* != also works if the clock was set back */
 }
 
 int store_writable(const struct store *s, struct err *e)
@@ -141,7 +141,7 @@ void store_count(struct store *s)
         s->parts = w->last ? 0 : w->part + 1;
     }
     s->newest = last.point;
-    if (h->own != NULL) { /* there is no way back to another one */
+    if (h->own != NULL) { /* after a failover, no other point can be used */
         s->points = 0;
         last = h->own->at;
     }
@@ -150,7 +150,7 @@ void store_count(struct store *s)
     }
 }
 
-/* ---- what waits ---- */
+/* ---- pending deltas ---- */
 
 static bool is_applied(const struct store *s, const struct waiting *w)
 {
@@ -212,7 +212,7 @@ static int list_waiting(struct store *s, struct err *e)
     return RC_OK;
 }
 
-/* ---- files that nothing needs ---- */
+/* ---- deleting unused files ---- */
 
 static bool has_image(const struct layer *l, const char *disk, uint32_t image)
 {
@@ -260,7 +260,7 @@ void store_sweep(struct store *s)
     while (d != NULL && (f = readdir(d)) != NULL) {
         if (!is_needed(s, f->d_name)) {
             store_path(s, path, "%s", f->d_name);
-            (void)unlink(path); /* else the next sweep does */
+            (void)unlink(path); /* on failure, the next sweep retries */
         }
     }
 }
@@ -297,7 +297,7 @@ void store_drop_layer(struct store *s, unsigned i)
     h->layer[h->layers] = NULL;
 }
 
-/* ---- reading replica.json (docs/formats.md has its members) ---- */
+/* ---- reading replica.json (see docs/formats.md) ---- */
 
 static uint64_t number(struct json_object *o, const char *name)
 {
@@ -418,7 +418,7 @@ static bool read_all(struct store *s, struct json_object *doc)
     return (own == NULL) == (h->own == NULL) && read_tests(h, doc, &s->tests);
 }
 
-/* RC_NOT_FOUND: there is none */
+/* Returns RC_NOT_FOUND if replica.json does not exist. */
 static int store_load(struct store *s, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -556,7 +556,7 @@ int store_save(struct store *s, struct err *e)
 
 /* ---- opening ---- */
 
-/* …/SITE/NAME-UUID */
+/* Initializes the store from its path, which must have the form …/SITE/NAME-UUID. */
 static int place(struct store *s, const char *folder, struct err *e)
 {
     const char *name = strrchr(folder, '/'), *site = name;
@@ -577,7 +577,7 @@ static int place(struct store *s, const char *folder, struct err *e)
     }
     if (snprintf(s->site, sizeof s->site, "%.*s", (int)(name - site), site) >= (int)sizeof s->site ||
         !name_valid(s->site)) {
-        s->site[0] = '\0'; /* of a backup: any folder */
+        s->site[0] = '\0'; /* a backup may be in any directory */
     }
     memcpy(s->folder, folder, strlen(folder) + 1);
     memcpy(s->uuid, name + 1 + len - UUID_LENGTH, UUID_LENGTH + 1);
@@ -597,8 +597,8 @@ static int read_folder(struct store *s, struct err *e)
 }
 
 /*
- * The programs that work on images have the lock as well. So whoever comes after a process that was killed
- * finds it free only once they have ended.
+ * Child programs that work on the images inherit the lock. If this process is killed, the lock therefore
+ * stays held until they have exited.
  */
 static int take_lock(struct store *s, struct err *e)
 {
@@ -606,8 +606,8 @@ static int take_lock(struct store *s, struct err *e)
 
     if (fd >= 0) {
         s->lock = fd;
-        (void)fcntl(fd, F_SETFD, 0); /* qemu-nbd */
-        program_hold(fd);            /* qemu-img */
+        (void)fcntl(fd, F_SETFD, 0); /* for qemu-nbd */
+        program_hold(fd);            /* for qemu-img */
     }
     return fd >= 0 ? RC_OK : fd;
 }
@@ -627,7 +627,7 @@ int store_open(struct store *s, const char *folder, bool make, struct err *e)
     }
     rc = rc == RC_OK ? files_mkdirs(folder, STORE_FOLDER_MODE, e) : rc;
     rc = rc == RC_OK ? take_lock(s, e) : rc;
-    if (rc == RC_OK && store_follow(folder, there)) { /* it has moved while we waited */
+    if (rc == RC_OK && store_follow(folder, there)) { /* moved while we waited for the lock */
         store_close(s);
         return store_open(s, there, make, e);
     }
@@ -671,9 +671,9 @@ void store_close(struct store *s)
     s->lock = -1;
 }
 
-/* ---- the folder of a replica ---- */
+/* ---- finding a replica's directory ---- */
 
-/* The entry of a site's folder that ends with the UUID. */
+/* Finds the directory entry whose name ends with the UUID. */
 static bool find_entry(const char *folder, const char *uuid, char out[256])
 {
     AUTO_CLOSEDIR DIR *d = opendir(folder);

@@ -1,18 +1,19 @@
 /*
- * store.h - the replica of one VM at the receiving site: a folder VOLUME/replicas/SITE/NAME-UUID.
+ * store.h - the replica of one VM at the replica site, stored in the directory
+ * VOLUME/replicas/SITE/NAME-UUID.
  *
- *   replica.json            what there is: the points, the images of each; replaced as a whole
- *   POINT.PART.BYTES.delta  received, judged, not yet applied; BYTES: what it will take
+ *   replica.json            the index of points and their images; replaced atomically
+ *   POINT.PART.BYTES.delta  validated but not yet applied; BYTES is the space that it will need
  *   POINT.PART.part         being received
  *   DISK.N.qcow2            the images
- *   store.lock              who changes something here holds it
+ *   store.lock              held by any process that changes the directory
  *
- * The newest point is there once its last delta is: that is one rename. The images follow later, many deltas
- * at a time, and whatever dies meanwhile, what is left to apply is applied again.
+ * A point exists as soon as its last delta is stored, which takes a single rename. The deltas are applied
+ * to the images later, in batches. After a crash, the remaining deltas are simply applied again.
  *
- * Images come in layers, one image for each disk. Only the uppermost layer is written; where a recovery point
- * is to stay, the next layer begins above it. A point that comes in parts has a layer of its own until it is
- * whole.
+ * The images form layers, with one image per disk in each. Only the top layer is written. To keep a
+ * recovery point, a new layer is started above it. A point that arrives in parts has its own layer until
+ * it is complete.
  */
 #ifndef CLUSTERD_REPLICA_STORE_H
 #define CLUSTERD_REPLICA_STORE_H
@@ -21,105 +22,109 @@
 #include "replica/delta/delta.h"
 
 #define STORE_POINTS_MAX 256
-#define STORE_KEEP_MAX   (STORE_POINTS_MAX - 1) /* besides the newest */
-#define STORE_DELTA_MAX  (1ull << 30)           /* of one file; larger transfers come in parts */
+#define STORE_KEEP_MAX   (STORE_POINTS_MAX - 1) /* not counting the newest point */
+#define STORE_DELTA_MAX  (1ull << 30)           /* per file; larger transfers come in parts */
 
 enum store_state {
     STORE_RECEIVING,
-    STORE_TAKEN_OVER, /* the VM is this site's own now: nothing is received any more (H2) */
+    STORE_TAKEN_OVER, /* the VM has failed over to this site; nothing more is received (H2) */
 };
 
-/* H1: an operator here wants the VM for this site. */
+/* The state of a planned failover to this site (H1). */
 enum store_wanted {
     WANTED_NOT,
-    WANTED,       /* its own site may run it */
-    WANTED_GIVEN, /* it does not, and all that the VM has written is here */
+    WANTED,       /* requested; the primary site may still run the VM */
+    WANTED_GIVEN, /* the primary site has released the VM and sent all its writes */
 };
 
-/* How its own site keeps it, so that this one can do the same. */
+/* The VM's settings at the primary site, so that this site can use the same after a failover. */
 struct store_terms {
     char priority[16];
     uint32_t every_ms;
-    uint64_t limit; /* bytes a second; 0: any */
+    uint64_t limit; /* bytes per second; 0 for no limit */
 };
 
 struct store_point {
-    uint64_t point; /* 0: none yet */
+    uint64_t point; /* 0 if there is none yet */
     int64_t time_ms;
-    bool quiesced, kept; /* kept: a recovery point, not only the newest */
+    bool quiesced, kept; /* kept: retained as a recovery point */
 };
 
 struct store {
     char folder[4096], uuid[40], name[64], site[64];
     enum store_state state;
-    struct store_point point[STORE_POINTS_MAX]; /* what it can go back to, the oldest first */
+    struct store_point point[STORE_POINTS_MAX]; /* the available points, oldest first */
     unsigned points;
     /*
-     * What the next delta may build upon: the newest point, or one of which the first `parts` parts are here,
-     * but not the last. Hashes are of that one, if there is one. 0: none.
+     * The points that the next delta may build on, or 0. `newest` is the newest complete point. `coming`
+     * is an incomplete point, of which the first `parts` parts have arrived. If it exists, store_sums()
+     * describes it.
      */
     uint64_t newest, coming;
     uint32_t parts;
     enum store_wanted wanted;
-    uint64_t wish;    /* the number of the last one; none is used twice */
-    bool ran;         /* before it was given */
-    int64_t still_ms; /* … and stands still since then, by this site's clock */
-    char memory[33];  /* checksum of what the VM had in memory, which has come by that wish; "": nothing */
+    uint64_t wish;    /* number of the last failover request; never reused */
+    bool ran;         /* the VM was running before it was released */
+    int64_t still_ms; /* when the VM was paused, by this site's clock */
+    char memory[33];  /* checksum of the memory received for that request, or "" */
     struct store_terms terms;
-    uint32_t keep;  /* so many recovery points, one an hour; the caller may change it */
-    bool each;      /* each point is one, whenever it was: of a backup; the caller's */
-    uint64_t limit; /* bytes that all replicas of the site may take on this volume; 0: any; the caller's */
-    unsigned tests; /* copies for a test: what lies below them is not changed */
-    int lock;       /* -1: it is only looked at */
+    uint32_t keep;  /* hourly recovery points to keep; the caller may change it */
+    bool each;      /* keep every point, as backups do; set by the caller */
+    uint64_t limit; /* quota in bytes for the site's replicas, or 0; set by the caller */
+    unsigned tests; /* number of test copies; their backing layers are frozen */
+    int lock;       /* -1 if opened read-only */
     struct store_has *has;
 };
 
-/* A store that is not open; store_close() may be called on it, and after a failed open. */
+/* A store that is not open. store_close() accepts it, and also a store that failed to open. */
 #define STORE_INIT ((struct store){.lock = -1})
 
-/* Opens a replica and takes its lock; make: also one that is not there yet. RC_BUSY names who has it;
- * RC_NOT_FOUND: there is none. */
+/* Opens and locks a replica. With `make`, creates a missing one. Returns RC_BUSY, naming the lock's
+ * holder, or RC_NOT_FOUND if the replica does not exist. */
 int store_open(struct store *s, const char *folder, bool make, struct err *e);
-/* Only for reading the struct, whoever is at work there. */
+/* Opens a replica read-only, without taking its lock. */
 int store_look(struct store *s, const char *folder, struct err *e);
 void store_close(struct store *s);
 
 /*
- * A delta is offered: RC_OK and *at, from where on it is still missing (a file of *path is appended to). With
- * *at == bytes nothing is: store_take() comes next. RC_REFUSED: it does not fit (e says why: another base is
- * needed, there is no room, it is taken over).
+ * Accepts the offer of a delta. With RC_OK, the caller appends the data from offset *at to the file
+ * `path`, and then calls store_take(). If *at equals `bytes`, nothing is missing. Returns RC_REFUSED if
+ * the delta has the wrong base, space is short, or the VM has failed over.
  */
 int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
                 char path[4096], uint64_t *at, struct err *e);
-/* All of it is there: it is judged, made durable and named. With the last part the replica is at its point.
- * After an error the file is gone: RC_BAD_INPUT: it is damaged, and may be offered again. */
+/* Validates a completely received delta, syncs it and gives it its final name. The last part creates the
+ * point. After an error, the file is deleted. RC_BAD_INPUT means that it was damaged and may be offered
+ * again. */
 int store_take(struct store *s, uint64_t point, uint32_t part, struct err *e);
 #define STORE_DUE_BYTES (64ull << 20)
-/* Whether enough waits that store_apply() is worth its while, or none more can be taken before. */
+/* True if store_apply() should run, because enough deltas are pending or one of them is a recovery point. */
 bool store_is_due(const struct store *s);
-/* Carries out what is left: applies deltas, makes and drops recovery points. Repeats itself after a crash. */
+/* Applies the pending deltas, and creates and expires recovery points. Safe to repeat after a crash. */
 int store_apply(struct store *s, struct err *e);
-/* The first point of each hour stays. The source asks as well: for that one the guest freezes. */
+/* True if the point at time_ms is the first of its hour, and so becomes a recovery point. The source also
+ * calls this, to decide when to freeze the guest. */
 bool store_keeps(int64_t before_ms, int64_t time_ms);
 
 /*
- * A copy of a disk was carried here: a raw file, a device, or a qcow2 image. It may be old, or made while the
- * VM ran: the first copy compares it, and only what differs is sent. RC_REFUSED: the replica is whole
- * already.
+ * Seeds the replica from an offline copy of a disk: a raw file, a device or a qcow2 image. The copy may be
+ * old or inconsistent, because the first replication compares it and sends the differences. Returns
+ * RC_REFUSED if the replica is already complete.
  */
 int store_seed(struct store *s, const char *disk, const char *file, struct err *e);
 /*
- * The same for a block device or URL in a definition of this cluster, whose format can be trusted (H3). It
- * needs free space for its whole size. format NULL: as store_seed().
+ * Like store_seed(), for a block device or URL from one of this cluster's definitions, whose format can be
+ * trusted (H3). Needs free space for the disk's full size. With a NULL format, behaves as store_seed().
  */
 int store_seed_own(struct store *s, const char *disk, const char *file, const char *format, struct err *e);
-/* Something of the disk has come already. */
+/* True if the replica has an image for this disk, even an incomplete one. */
 bool store_has_disk(const struct store *s, const char *disk);
 
 /*
- * The checksums of n blocks of a disk (DELTA_BLOCK bytes each) from block `first` on, as the next delta finds
- * it. XXH3's 128 bits; zeros for a block of zeros, and for what lies beyond its end: a disk that is not there
- * yet has zeros alone. A site asks for at most 65536 at a time, and in order.
+ * store_sums() computes the checksums of `n` blocks (DELTA_BLOCK bytes each) from block `first`, in the
+ * state that the next delta builds on. A checksum is a 128-bit XXH3. It is zero for a block of zeros, for
+ * a block beyond the disk's end, and for a disk that has not arrived yet. A site requests at most 65536 at
+ * a time, in order.
  */
 struct block_sum {
     uint64_t lo, hi;
@@ -129,62 +134,66 @@ int store_sums(struct store *s, const char *disk, uint64_t first, size_t n, stru
 struct block_sum block_sum(const void *data, size_t len);
 
 /*
- * Images with the contents of a point (0: the newest), each with the point's image below it: for a test (H3).
- * They lie in `folder`; *xml is the VM's definition with its disks there (owned by the caller).
+ * Creates a test copy of a point (0 for the newest) as overlays in `folder` (H3). *xml receives the VM's
+ * definition with those overlays as its disks, and is owned by the caller.
  */
 int store_test(struct store *s, uint64_t point, const char *folder, char **xml, struct err *e);
 int store_test_end(struct store *s, const char *folder, struct err *e);
 /*
- * H2: from here on nothing is received. The VM goes on from `point` (0: the newest); later ones stay aside.
- * *xml is the VM's definition, with its images as its disks (owned by the caller). Repeats itself.
+ * Fails the VM over to this site, so that nothing more is received (H2). The VM continues from `point` (0
+ * for the newest); later points are kept but not used. *xml receives the VM's definition with its images
+ * as disks, and is owned by the caller. Safe to repeat.
  */
 int store_take_over(struct store *s, uint64_t point, char **xml, struct err *e);
-/* H1: begins to want the VM, or goes on with that: s->wish is its number. */
+/* Records a failover request, unless one is pending (H1). `s->wish` is its number. */
 int store_wish(struct store *s, struct err *e);
 struct store_gift {
-    bool ran;         /* before that */
-    bool memory;      /* it goes on with what has come of its memory */
-    int64_t still_ms; /* since when it stands still */
+    bool ran;         /* the VM was running before the request */
+    bool memory;      /* the VM resumes from the memory that was received */
+    int64_t still_ms; /* when the VM was paused */
 };
-/* Its own site gives it away by that wish: it has sent all that the VM has written, and starts it no more.
- * RC_REFUSED: the wish was called off. */
+/* Records that the primary site has released the VM for this failover request: it has sent all writes, and
+ * will not start the VM again. Returns RC_REFUSED if the request was cancelled. */
 int store_give(struct store *s, uint64_t wish, const struct store_gift *g, struct err *e);
-/* The VM's memory is offered and taken like a delta (store_offer()). sum: of the whole file
- * (agents/disk/state.h).
- */
+/* The VM's memory is offered and stored like a delta (see store_offer()). `sum` is the checksum of the
+ * whole file (agents/disk/state.h). */
 int store_memory_offer(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
                        struct err *e);
 int store_memory_take(struct store *s, uint64_t wish, const char *sum, struct err *e);
-/* After it was taken over: the memory lies where this site's agents restore it from, once. xml: the VM's
- * definition here. *tag: of that saved state; 0: there is none, and the VM starts cold. */
+/* After a failover, moves the memory to where this site's agents restore it from, once. `xml` is the VM's
+ * definition at this site. *tag identifies the saved state, or is 0 if there is none and the VM must boot. */
 int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct err *e);
-/* It is wanted no more: from then on its own site may start it again. RC_REFUSED: it is taken over. */
+/* Cancels the failover request, so that the primary site may start the VM again. Returns RC_REFUSED if the
+ * VM has already failed over. */
 int store_call_off(struct store *s, struct err *e);
-/* Before it is taken over by that wish. RC_REFUSED: it is not given, or not any more. */
+/* Checks before a takeover that the primary site has released the VM for this request. Otherwise returns
+ * RC_REFUSED. */
 int store_check_given(const struct store *s, uint64_t wish, struct err *e);
 int store_note_terms(struct store *s, uint32_t keep, const struct store_terms *t, struct err *e);
 
 /*
- * The VM has gone home, and is to be received again. What it has written here is compared with it, so only
- * differences are sent. The caller knows that this site does not have the VM any more. RC_BUSY: it runs.
+ * Turns the images back into a replica after the VM has failed back. They serve as the base for a
+ * comparison, so only differences are sent. The caller must know that this cluster no longer has the VM.
+ * Returns RC_BUSY if the VM is running.
  */
 int store_receive_again(struct store *s, struct err *e);
 
 /*
- * It goes to another volume, whose path is given. home: its folder on the volume that the site's replicas
- * have, which goes on leading to it. The struct is to be closed then.
+ * Moves the replica to the volume at the path `volume`. `home` is the replica's directory on the site's
+ * configured volume, which keeps a pointer to the new location. Close the store afterwards.
  */
 int store_move(struct store *s, const char *volume, const char *home, struct err *e);
 
-/* ---- the folder of a replica ---- */
+/* ---- finding a replica's directory ---- */
 
 /*
- * volume: the path that the site's replicas have, "" when none are taken. The folder keeps the name that the
- * VM had first; it may not be there yet. RC_REFUSED, or RC_IO: the volume is not mounted here.
+ * Gets the path of a VM's replica, which may not exist yet. The directory keeps the VM's original name
+ * after a rename. `volume` is the path of the site's replica volume. Returns RC_REFUSED if that is "", or
+ * RC_IO if it is not mounted.
  */
 int folder_find(const char *volume, const char *site, const char *name, const char *uuid, char out[4096],
                 struct err *e);
-/* The same below any folder: ABOVE/NAME-UUID. RC_BAD_INPUT: its path is too long. */
+/* Like folder_find(), for ABOVE/NAME-UUID in any directory. Returns RC_BAD_INPUT if the path is too long. */
 int folder_in(const char *above, const char *name, const char *uuid, char out[4096], struct err *e);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * store_apply.c - from deltas into images, many at a time.
+ * store_apply.c - applies pending deltas to the images, in batches.
  *
- * Nothing is lost if this ends anywhere: deltas go only after replica.json says that the images have them,
- * and to write one again does no harm. Until then the uppermost layer is not read by anybody.
+ * A crash at any moment loses nothing. A delta is deleted only after replica.json records that the images
+ * contain it, and applying it again is harmless. Until then, nothing reads the top layer.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -21,8 +21,7 @@
 struct writing {
     struct store *s;
     struct layer *on;
-    struct disk
-        *disk[DELTA_DISKS_MAX]; /* of that layer, in its order; opened when there is something to write */
+    struct disk *disk[DELTA_DISKS_MAX]; /* the layer's disks; opened on the first write */
 };
 
 static int close_disks(struct writing *w, struct err *e)
@@ -38,9 +37,9 @@ static int close_disks(struct writing *w, struct err *e)
     return rc;
 }
 
-/* ---- the layer that a delta goes to ---- */
+/* ---- choosing the layer for a delta ---- */
 
-/* What lies below another image is not written. */
+/* True if the layer must not be written, because it is a recovery point or backs a test copy. */
 static bool is_closed(const struct store *s, const struct layer *l)
 {
     for (unsigned i = 0; i < s->tests; i++) {
@@ -70,7 +69,7 @@ static int add_layer(struct writing *w, struct err *e)
     return RC_OK;
 }
 
-/* The parts of a point that was given up. */
+/* Drops the layer of an abandoned, incomplete point. */
 static int drop_unfinished(struct writing *w, struct err *e)
 {
     int rc = close_disks(w, e);
@@ -101,7 +100,7 @@ static int choose_layer(struct writing *w, const struct delta_head *d, struct er
     return rc == RC_OK ? add_layer(w, e) : rc;
 }
 
-/* ---- its disks ---- */
+/* ---- matching the layer's disks to the delta ---- */
 
 static bool has_disks(const struct layer *l, const struct delta_head *d)
 {
@@ -113,8 +112,8 @@ static bool has_disks(const struct layer *l, const struct delta_head *d)
     return same;
 }
 
-/* A disk that the layer has keeps its image; another one gets an empty image, upon the one below if that
- * layer has the disk. */
+/* A disk that the layer already has keeps its image, resized if needed. A new disk gets an empty image,
+ * backed by the lower layer's image if that layer has the disk. */
 static int fit_disk(const struct store *s, const struct layer *l, const struct layer *below,
                     const struct delta_disk *d, struct layer_disk *to, struct err *e)
 {
@@ -130,7 +129,7 @@ static int fit_disk(const struct store *s, const struct layer *l, const struct l
     *to = (struct layer_disk){.size = d->size, .image = s->has->image++, .below = under != NULL};
     memcpy(to->name, d->name, sizeof to->name);
     store_image(s, to, path);
-    if (under != NULL) { /* without its folder, which may move */
+    if (under != NULL) { /* a relative path, because the directory may move */
         (void)snprintf(base, sizeof base, "%s.%" PRIu32 ".qcow2", under->name, under->image);
     }
     return image_make(path, d->size, under != NULL ? base : NULL, e);
@@ -158,7 +157,7 @@ static int fit_disks(struct writing *w, const struct delta_head *d, struct err *
     return rc;
 }
 
-/* ---- its blocks ---- */
+/* ---- writing the blocks ---- */
 
 static int write_extent(struct writing *w, const struct delta_extent *x, struct err *e)
 {
@@ -176,7 +175,7 @@ static int write_extent(struct writing *w, const struct delta_extent *x, struct 
     return x->zero ? disk_zero(*d, x->offset, x->len, e) : disk_write(*d, x->offset, x->data, x->len, e);
 }
 
-/* The layer is at this point, or has one more part of it. */
+/* Records that the layer has reached the delta's point, or has received one more part of it. */
 static int note(struct store *s, struct layer *l, const struct delta_head *d, struct err *e)
 {
     const char *xml = store_xml_at(s, l);
@@ -220,7 +219,7 @@ static int write_delta(struct writing *w, int fd, struct err *e)
     return rc == RC_OK ? note(w->s, w->on, &head, e) : rc;
 }
 
-/* ---- all that wait ---- */
+/* ---- applying all pending deltas ---- */
 
 static void name_delta(const struct store *s, const struct waiting *w, char path[STORE_PATH])
 {
@@ -258,7 +257,7 @@ int store_flush(struct store *s, struct err *e)
     for (unsigned i = 0; i < h->waitings; i++) {
         bytes += h->waiting[i].bytes;
     }
-    rc = store_volume_room(s, bytes, e); /* the share was judged when it came */
+    rc = store_volume_room(s, bytes, e); /* the quota was checked on arrival */
     for (unsigned i = 0; i < h->waitings && rc == RC_OK; i++) {
         rc = write_waiting(&w, &h->waiting[i], e);
     }
@@ -278,11 +277,9 @@ int store_flush(struct store *s, struct err *e)
 /* ---- expired recovery points ---- */
 
 /*
- * Recovery points that are to go.
- *
- * A layer whose point nobody needs is merged with the one above: that one's blocks are written into the lower
- * images, which have the larger part. The upper images hide the lower ones meanwhile, so every point that
- * counts can be read at any moment, and each step may be repeated.
+ * A layer whose point is no longer needed is merged with the layer above. The upper blocks are committed
+ * into the lower images, which hold most of the data. Meanwhile the upper images hide the lower ones, so
+ * every retained point stays readable, and each step may be repeated.
  */
 
 static unsigned kept(const struct store *s)
@@ -295,7 +292,7 @@ static unsigned kept(const struct store *s)
     return n;
 }
 
-/* The lowest layer that nothing for a test lies on. */
+/* Returns the index of the lowest layer that is above all layers that back a test copy. */
 static unsigned above_tests(const struct store *s)
 {
     for (unsigned i = s->has->layers; i > 0; i--) {
@@ -308,7 +305,7 @@ static unsigned above_tests(const struct store *s)
     return 0;
 }
 
-/* Of layers that can go, the lowest; `layers`: none can. */
+/* Returns the lowest layer that can be merged away, or the number of layers if there is none. */
 static unsigned next_to_go(const struct store *s)
 {
     const struct store_has *h = s->has;
@@ -330,7 +327,7 @@ static int merge_disk(const struct store *s, const struct layer_disk *upper, con
     store_image(s, upper, path);
     rc = image_merge(path, e);
     store_image(s, lower, path);
-    if (rc == RC_OK && upper->size < lower->size) { /* else it is as large by now */
+    if (rc == RC_OK && upper->size < lower->size) { /* a commit grows the image, but never shrinks it */
         rc = image_resize(path, upper->size, e);
     }
     if (rc == RC_OK && above != NULL && above->below) {
@@ -371,7 +368,7 @@ static int merge(struct store *s, unsigned i, struct err *e)
     return store_save(s, e);
 }
 
-/* The oldest go first. They are gone for everybody before their images change. */
+/* Expires the oldest recovery points beyond `keep`. This is saved before their images change. */
 static int let_go(struct store *s, struct err *e)
 {
     unsigned n = kept(s), keep = s->keep < STORE_KEEP_MAX ? s->keep : STORE_KEEP_MAX;
@@ -386,7 +383,7 @@ static int let_go(struct store *s, struct err *e)
     return store_save(s, e);
 }
 
-/* Drops recovery points beyond `keep`, and what no test needs any more. */
+/* Drops recovery points beyond `keep`, and layers that no test copy needs any more. */
 static int store_thin(struct store *s, struct err *e)
 {
     int rc = let_go(s, e);
@@ -405,7 +402,7 @@ static int store_thin(struct store *s, struct err *e)
 
 /* ---- checksums ---- */
 
-/* What a disk has, in checksums: a source that cannot know what has changed compares them. */
+/* A source that has lost track of its changes compares these checksums to find the differing blocks. */
 
 struct block_sum block_sum(const void *data, size_t len)
 {

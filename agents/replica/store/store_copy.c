@@ -1,6 +1,6 @@
 /*
- * store_copy.c - copies of a replica's images: for a test (H3) or a failover (H2), from a seed, and on
- * another volume.
+ * store_copy.c - creates images from a replica for a test (H3) or a failover (H2), seeds a replica, and
+ * moves it to another volume.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -22,9 +22,10 @@
 #include "volume/imagelock.h"
 #include "volume/volume.h"
 
-/* ---- images for a VM ---- */
+/* ---- the images of a point ---- */
 
-/* Images that a VM writes: for a test (H3), or for good (H2). The points below stay. */
+/* Finds the layer of a point, on which a test (H3) or a failover (H2) creates overlays. The point itself
+ * stays unchanged. */
 
 static int find_point(const struct store *s, uint64_t point, struct layer **l, struct err *e)
 {
@@ -73,7 +74,7 @@ int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsign
     return *xml != NULL ? RC_OK : err_set(e, RC_NOT_FOUND, "the recovery point contains no VM definition");
 }
 
-/* ---- copies for a test ---- */
+/* ---- test copies ---- */
 
 static void test_image(const char *folder, const char *disk, char path[STORE_PATH])
 {
@@ -134,7 +135,7 @@ int store_test(struct store *s, uint64_t point, const char *folder, char **xml, 
     if (rc != RC_OK) {
         return rc;
     }
-    /* From here on what lies below is not changed: said before there is anything above. */
+    /* Record the test before creating its overlays, so that their backing layer is already frozen. */
     t->point = l->at.point;
     memcpy(t->folder, folder, strlen(folder) + 1);
     s->tests++;
@@ -164,7 +165,7 @@ static int remove_copies(const struct layer *l, const char *folder, struct err *
             return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
         }
     }
-    (void)rmdir(folder); /* others may have put something there */
+    (void)rmdir(folder); /* fails if other files are in it */
     return RC_OK;
 }
 
@@ -186,7 +187,7 @@ int store_test_end(struct store *s, const char *folder, struct err *e)
     return store_save(s, e);
 }
 
-/* ---- for good ---- */
+/* ---- failover ---- */
 
 static int make_own(struct store *s, const struct layer *l, struct err *e)
 {
@@ -213,13 +214,13 @@ static int make_own(struct store *s, const struct layer *l, struct err *e)
         layer_free(own);
         return rc;
     }
-    if (store_unfinished(s) != NULL) { /* what has come of a point that nobody will complete */
+    if (store_unfinished(s) != NULL) { /* an incomplete point will never be completed */
         store_drop_layer(s, s->has->layers - 1);
     }
     s->has->own = own;
     s->state = STORE_TAKEN_OVER;
     s->wanted = WANTED_NOT;
-    return store_save(s, e); /* from here on nothing is received (H2) */
+    return store_save(s, e); /* from now on, nothing is received (H2) */
 }
 
 static int own_definition(const struct store *s, char **xml, struct err *e)
@@ -283,7 +284,7 @@ static int check_off(const struct store *s, const struct layer *own, struct err 
     return RC_OK;
 }
 
-/* A storage migration has deleted the VM's overlays; the recovery point below them is still here. */
+/* Recreates overlays that a storage migration has deleted. Their backing recovery point is still here. */
 static int replace_missing(const struct store *s, const struct layer *own, struct err *e)
 {
     const struct layer *l = store_layer(s, own->at.point);
@@ -302,7 +303,8 @@ static int replace_missing(const struct store *s, const struct layer *own, struc
     return rc;
 }
 
-/* Its images become those of a point that is not whole; the points that were set aside go. */
+/* The VM's overlays become the layer of an incomplete point. Points newer than the failover's point are
+ * dropped. */
 int store_receive_again(struct store *s, struct err *e)
 {
     struct store_has *h = s->has;
@@ -322,7 +324,7 @@ int store_receive_again(struct store *s, struct err *e)
          store_drop_layer(s, h->layers - 1)) {
         highest = highest > 0 ? highest : h->layer[h->layers - 1]->at.point;
     }
-    own->coming = (highest > 0 ? highest : own->at.point) + 1; /* no number is used twice */
+    own->coming = (highest > 0 ? highest : own->at.point) + 1; /* point numbers are never reused */
     own->parts = 1;
     own->at = (struct store_point){.point = 0};
     h->layer[h->layers++] = own;
@@ -340,9 +342,10 @@ int store_receive_again(struct store *s, struct err *e)
 
 /* ---- seeding ---- */
 
-/* A disk that was carried here: the first copy compares it, and sends what differs. */
+/* A seed is an offline copy of a disk. The first replication compares it and sends only the differences. */
 
-/* What lies below an image, or beside it, may be any file of this host (H3). */
+/* Detects the format. Refuses a backing file or external data file, which could name any file on this host
+ * (H3). */
 static int find_format(const char *file, const char **format, struct err *e)
 {
     struct image_below below;
@@ -387,7 +390,7 @@ static int copy_image(const struct store *s, const char *file, const char *forma
                                      e);
 }
 
-/* The layer of a point that is not whole yet; it begins here, if nothing has come. */
+/* Returns the layer of the incomplete point, and creates it if there is none. */
 static struct layer *unfinished(const struct store *s)
 {
     struct layer *l = store_unfinished(s);
@@ -416,7 +419,7 @@ static int put_disk(struct store *s, const char *name, uint32_t image, uint64_t 
     l->disks += i == l->disks;
     l->disk[i] = (struct layer_disk){.size = size, .image = image};
     (void)snprintf(l->disk[i].name, sizeof l->disk[i].name, "%s", name);
-    l->coming++; /* what is on its way builds upon something else: it does not fit any more */
+    l->coming++; /* invalidates any transfer that began before the seed */
     l->parts = 1;
     return store_save(s, e);
 }
@@ -468,15 +471,14 @@ int store_seed_own(struct store *s, const char *disk, const char *file, const ch
 /* ---- moving to another volume ---- */
 
 /*
- * A replica goes to another volume of its site.
- *
- * Its folder is copied there. The old one keeps the file `moved`, which names the new one: so the volume that
- * the site's replicas have goes on leading to all of them. A folder that has it is none of a replica.
+ * A move copies the replica's directory to the other volume. The old directory keeps only the file
+ * `moved`, which names the new one, so all replicas can still be found from the site's configured volume.
+ * A directory that contains `moved` is not a replica.
  */
 
 #define MOVED  "moved"
-#define LOCK   "store.lock" /* somebody may wait for it */
-#define WISHES ".wishes"    /* failover_request.h: the line looks on the site's own volume alone */
+#define LOCK   "store.lock" /* kept, because a process may be waiting for it */
+#define WISHES ".wishes"    /* see failover_request.h; polled only on the configured volume */
 
 bool store_follow(const char *folder, char out[STORE_PATH])
 {
@@ -498,7 +500,8 @@ static int lead(const char *from, const char *to, struct err *e)
     return files_replace(path, to, strlen(to), 0600, e);
 }
 
-/* Who wants the VM says so beside its replica, and is to be heard on the site's own volume. */
+/* Links the new volume's request directory to the one on the site's configured volume. The failover
+ * command writes next to the replica, but the replicator polls only the configured volume. */
 static int share_wishes(const char *home, const char *to, struct err *e)
 {
     char site[STORE_PATH], there[STORE_PATH + 16], here[STORE_PATH + 16];
@@ -513,7 +516,7 @@ static int share_wishes(const char *home, const char *to, struct err *e)
     }
     rc = files_mkdirs(there, 0700, e);
     if (rc == RC_OK && unlink(here) < 0 && errno != ENOENT) {
-        (void)rmdir(here); /* of a time when the site's replicas were on that volume */
+        (void)rmdir(here); /* left from when this was the site's volume */
     }
     return rc == RC_OK && symlink(there, here) < 0
                ? err_set(e, RC_IO, "cannot create '%s': %s", here, strerror(errno))
@@ -554,7 +557,7 @@ static int copy_folder(const struct store *s, const char *to, struct err *e)
 
     (void)snprintf(there.folder, sizeof there.folder, "%s", to);
     (void)snprintf(all, sizeof all, "%s/.", s->folder);
-    rc = rc == RC_OK ? lead(to, s->folder, e) : rc; /* until all is there */
+    rc = rc == RC_OK ? lead(to, s->folder, e) : rc; /* until the copy is complete */
     rc = rc == RC_OK ? store_volume_room(&there, store_folder_bytes(s->folder), e) : rc;
     rc =
         rc == RC_OK ? program_run((const char *const[]){"cp", "-a", "--reflink=auto", all, to, NULL}, e) : rc;
@@ -604,13 +607,12 @@ int store_move(struct store *s, const char *volume, const char *home, struct err
     rc = rc == RC_OK ? share_wishes(home, to, e) : rc;
     if (rc != RC_OK) {
         clear_folder(to);
-        if (strcmp(to, home) != 0) { /* that one leads to the replica */
+        if (strcmp(to, home) != 0) { /* home must keep pointing to the replica */
             drop_folder(to);
         }
         return rc;
     }
-    /* Whoever comes to the new folder works there from here on; whoever waits for the old one is sent there.
-     */
+    /* Activate the new directory, then redirect the processes that open the old one or wait for its lock. */
     (void)snprintf(path, sizeof path, "%s/" MOVED, to);
     if (unlink(path) < 0) {
         return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));

@@ -1,4 +1,4 @@
-/* store_impl.h - what the files of the store share. */
+/* store_impl.h - the internal types and functions of the replica store. */
 #ifndef CLUSTERD_REPLICA_STORE_IMPL_H
 #define CLUSTERD_REPLICA_STORE_IMPL_H
 
@@ -9,25 +9,25 @@
 #define STORE_WAITING_MAX 64
 #define STORE_TESTS_MAX   8
 #define STORE_PATH        4096
-#define STORE_FOLDER_MODE 0711 /* QEMU has a user of its own */
+#define STORE_FOLDER_MODE 0711 /* QEMU runs as a different user */
 
 struct layer_disk {
     char name[32];
     uint64_t size;
-    uint32_t image; /* the number in its file's name */
-    bool below;     /* it lies on that of the layer below */
+    uint32_t image; /* the number in the image's file name */
+    bool below;     /* the image is an overlay of the lower layer's image */
 };
 
 struct layer {
     struct store_point at;
-    uint64_t coming; /* of a point that is not whole yet so many parts are applied */
+    uint64_t coming; /* an incomplete point, of which `parts` parts are applied */
     uint32_t parts;
     unsigned disks;
     struct layer_disk disk[DELTA_DISKS_MAX];
-    char *xml; /* owned; NULL: as in the layer below */
+    char *xml; /* owned; NULL if the same as in the layer below */
 };
 
-/* A delta that is here, but not in the images. */
+/* A delta that has been received but not yet applied to the images. */
 struct waiting {
     uint64_t point, base, bytes;
     uint32_t part;
@@ -41,14 +41,14 @@ struct test_copy {
 };
 
 struct store_has {
-    struct layer *layer[STORE_LAYERS_MAX]; /* owned; the lowest first */
+    struct layer *layer[STORE_LAYERS_MAX]; /* owned; bottom layer first */
     unsigned layers;
-    struct layer *own; /* owned; the images of the VM once it is taken over; its `at` is where it went on */
-    uint32_t image;    /* the next one's number */
+    struct layer *own; /* owned; the VM's overlays after a failover; `at` is their base point */
+    uint32_t image;    /* the number for the next image file */
     struct test_copy test[STORE_TESTS_MAX];
-    struct waiting waiting[STORE_WAITING_MAX]; /* in the order in which they apply */
+    struct waiting waiting[STORE_WAITING_MAX]; /* in the order to apply them */
     unsigned waitings;
-    bool lost; /* it could not be read again */
+    bool lost; /* replica.json could not be reloaded after an error */
 };
 
 struct placed_disk {
@@ -58,61 +58,61 @@ struct placed_disk {
 
 /* ---- store.c ---- */
 int store_save(struct store *s, struct err *e);
-/* After an error: what was worked out and is not in replica.json counts for nothing. */
+/* Reloads replica.json after an error, which discards all unsaved changes. */
 void store_read_again(struct store *s);
-void store_drop_layer(struct store *s, unsigned i); /* out of the list */
+void store_drop_layer(struct store *s, unsigned i); /* does not delete its images */
 void layer_free(struct layer *l);
 const struct layer_disk *layer_find(const struct layer *l, const char *disk);
-/* VOLUME/replicas/SITE of a replica's folder. */
+/* Gets VOLUME/replicas/SITE from a replica's directory. */
 void store_site(const char *folder, char out[STORE_PATH]);
 void store_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void store_image(const struct store *s, const struct layer_disk *d, char out[STORE_PATH]);
-/* Works out the points anew. */
+/* Recomputes the list of points, `newest`, `coming` and `parts`. */
 void store_count(struct store *s);
-/* RC_REFUSED once it is taken over, or where it is only looked at. */
+/* Returns RC_REFUSED if the VM has failed over or the store is open read-only. */
 int store_writable(const struct store *s, struct err *e);
-/* The uppermost layer if it is of a point that is not whole; NULL. */
+/* Returns the top layer if its point is incomplete, or NULL. */
 struct layer *store_unfinished(const struct store *s);
-/* The one that has a point (0: the newest that is in images), or NULL. */
+/* Returns the layer of a point (0 for the newest applied one), or NULL. */
 struct layer *store_layer(const struct store *s, uint64_t point);
-/* The VM's definition as it was then; NULL: none has come. */
+/* Returns the VM's definition at this layer, or NULL if none has been received. */
 const char *store_xml_at(const struct store *s, const struct layer *l);
-/* Removes files that nothing needs any more. */
+/* Deletes the files that are no longer needed. */
 void store_sweep(struct store *s);
 
 /* ---- store_take.c ---- */
-/* Of small letters and digits: it stands in names of files. */
+/* True if the name has only lowercase letters and digits, and so is safe in a file name. */
 bool store_is_disk(const char *name);
-/* Whether `bytes` more fit, on the volume and in the site's share. */
+/* Checks that `bytes` more fit on the volume and within the site's quota. */
 int store_room(const struct store *s, uint64_t bytes, struct err *e);
-/* The same for the volume alone. */
+/* Like store_room(), without the quota. */
 int store_volume_room(const struct store *s, uint64_t bytes, struct err *e);
 
-/* What the files below it take there. */
+/* Returns the disk space used by the files below a directory. */
 uint64_t store_folder_bytes(const char *folder);
 
 /* ---- store_copy.c ---- */
-/* The images that a point has, to be read; of a VM that was taken over its own. `to` has room for
- * DELTA_DISKS_MAX, and *xml, as it came, is the store's. */
+/* Lists the images of a point for reading or, after a failover, the VM's own overlays. `to` must hold
+ * DELTA_DISKS_MAX entries. *xml is the unsanitized definition, owned by the store. */
 int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks, const char **xml,
                  struct err *e);
-/* Where the replica has gone that was in this folder; false: nowhere. */
+/* Gets the new location of a replica that has moved out of `folder`. Returns false if it has not moved. */
 bool store_follow(const char *folder, char out[STORE_PATH]);
 
 /* ---- store_apply.c ---- */
-/* Everything that waits is in the images then. */
+/* Applies all pending deltas to the images. */
 int store_flush(struct store *s, struct err *e);
 
 /* ---- firmware_disks.c ---- */
 struct domain;
-/* What the VM's firmware had kept at the point of these images lies in its folder on the volume then. d: the
- * VM as it is going to be: with its name, its UUID, and its disks on that volume. */
+/* Restores the firmware state from these images into the VM's firmware directory on the volume. `d` is the
+ * VM's future definition, with its name, its UUID and its disks on that volume. */
 int store_firmware(const struct placed_disk *disk, unsigned disks, const struct domain *d,
                    const char *volume_dir, struct err *e);
 
 /* ---- definition.c ---- */
-/* The definition of a VM that came from another site, with these disks; *out is owned by the caller. */
+/* Sanitizes a definition from another site, and points it at these disks. The caller owns *out. */
 int store_definition(const char *xml, const struct placed_disk *disk, unsigned disks, char **out,
                      struct err *e);
 

@@ -1,4 +1,7 @@
-/* store_switchover.c - a VM is to come here on purpose: it is wanted, and then given or called off (H1). */
+/*
+ * store_switchover.c - the replica's side of a planned failover: the request, then its release or
+ * cancellation (H1).
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,15 +22,16 @@
 /* ---- the VM's memory ---- */
 
 /*
- * What a VM had in memory comes along (H1): a saved state, as its own site's agents have
- * made it, becomes one that those of this site restore (C6).
+ * A failover can include the VM's memory (H1). The saved state from the primary site's agents becomes one
+ * that this site's agents restore (C6).
  *
- * It belongs to one wish, and to the disks as they were given by that wish. What is called off is deleted.
+ * The memory is valid only for one failover request, and for the disks as released for that request.
+ * Cancelling the request deletes it.
  */
 
-#define PLACE "/.clusterd" /* clusterd looks there: core/apply/job.c */
+#define PLACE "/.clusterd" /* where clusterd expects it (core/apply/job.c) */
 
-/* RC_REFUSED: the wish of that number does not stand. */
+/* Returns RC_REFUSED unless the failover request with this number is pending. */
 static int store_check_wish(const struct store *s, uint64_t wish, struct err *e)
 {
     if (s->wanted == WANTED_NOT || s->wish != wish) {
@@ -53,7 +57,7 @@ int store_memory_offer(struct store *s, uint64_t wish, uint64_t bytes, char path
     }
     name_it(s, "", path);
     if (stat(path, &st) == 0) {
-        *at = bytes; /* its "done" was lost */
+        *at = bytes; /* already stored; the "done" reply was lost */
         return RC_OK;
     }
     name_it(s, ".part", path);
@@ -85,7 +89,7 @@ int store_memory_take(struct store *s, uint64_t wish, const char *sum, struct er
     return store_save(s, e);
 }
 
-/* It belongs to nothing any more: the caller saves that. */
+/* Deletes the received memory. The caller must save the store. */
 static void store_memory_forget(struct store *s)
 {
     char path[STORE_PATH];
@@ -97,9 +101,9 @@ static void store_memory_forget(struct store *s)
     (void)unlink(path);
 }
 
-/* ---- it is this site's ---- */
+/* ---- installing the memory after a failover ---- */
 
-/* VOLUME/.clusterd/UUID.save */
+/* Builds the path VOLUME/.clusterd/UUID.save, and creates its directory. */
 static int name_place(const struct store *s, char out[STORE_PATH], struct err *e)
 {
     const char *of_volume = strstr(s->folder, "/replicas/");
@@ -112,7 +116,7 @@ static int name_place(const struct store *s, char out[STORE_PATH], struct err *e
     return rc;
 }
 
-/* What ties it to the VM as it is here. */
+/* Fills in the metadata that ties the saved state to the VM and its disks at this site. */
 static int describe(const struct store *s, const char *path, const char *xml, struct state *st, struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
@@ -145,7 +149,7 @@ static int write_meta(const struct state *st, const char *place, struct err *e)
     return b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : files_replace(path, b.data, b.len, 0600, e);
 }
 
-/* It was placed before, and nobody has spent it. */
+/* True if an earlier call has installed the saved state and no restore has consumed it. */
 static bool is_placed(const struct store *s, const char *place)
 {
     char path[STORE_PATH + 8];
@@ -183,7 +187,7 @@ int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct e
     return rc;
 }
 
-/* ---- the request ---- */
+/* ---- the failover request ---- */
 
 static int become(struct store *s, enum store_wanted wanted, struct err *e)
 {
@@ -210,7 +214,7 @@ int store_wish(struct store *s, struct err *e)
     }
     ms = (uint64_t)realtime_ms();
     store_memory_forget(s);
-    s->wish = ms > s->wish ? ms : s->wish + 1; /* none is used twice */
+    s->wish = ms > s->wish ? ms : s->wish + 1; /* numbers are never reused */
     return become(s, WANTED, e);
 }
 
@@ -226,7 +230,7 @@ int store_give(struct store *s, uint64_t wish, const struct store_gift *g, struc
         return err_set(e, RC_REFUSED, "the saved memory of VM '%s' has not arrived at the replica site",
                        s->name);
     }
-    if (!g->memory) { /* it was discarded since */
+    if (!g->memory) { /* the primary site has discarded it */
         store_memory_forget(s);
     }
     s->ran = g->ran;

@@ -1,4 +1,7 @@
-/* store_take.c - what comes over the line: judged before anything else opens it (H3). */
+/*
+ * store_take.c - accepts deltas from another site, and validates them before anything else opens them
+ * (H3).
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -24,9 +27,9 @@
 
 /* ---- free space ---- */
 
-/* What a site may fill, and what its volume has left for the VMs that write there. */
+/* Two limits apply: the site's quota, and the volume's reserve for the VMs that write to it. */
 
-/* Thousands of replicas have many files: they are counted for a hundredth of the time at most. */
+/* Thousands of replicas have many files, so summing their sizes may take at most 1% of the time. */
 #define PART_OF_TIME 100
 #define LEAST_MS     5000
 
@@ -53,7 +56,7 @@ uint64_t store_folder_bytes(const char *folder)
     return size_of_folder(AT_FDCWD, folder);
 }
 
-/* What all replicas of the site take, as it was a little while ago. */
+/* Returns the cached space used by all of the site's replicas, then adds `more` to the cache. */
 static uint64_t site_takes(const struct store *s, uint64_t more)
 {
     static char counted[STORE_PATH];
@@ -116,9 +119,9 @@ int store_room(const struct store *s, uint64_t bytes, struct err *e)
     return store_volume_room(s, bytes, e);
 }
 
-/* ---- which one may come next ---- */
+/* ---- the order of deltas ---- */
 
-/* With its parts, one after the other. */
+/* True if this part has already been stored. Points and their parts always arrive in order. */
 static bool is_here(const struct store *s, uint64_t point, uint32_t part)
 {
     return (point != 0 && point <= s->newest) || (point == s->coming && part < s->parts);
@@ -158,10 +161,11 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
     *at = 0;
     name_part(s, point, part, path);
     if (rc == RC_OK && is_here(s, point, part)) {
-        *at = bytes; /* its "done" was lost */
+        *at = bytes; /* already stored; the "done" reply was lost */
         return RC_OK;
     }
-    if (rc == RC_OK && s->wanted == WANTED_GIVEN) { /* H1: somebody there has started it by his word */
+    if (rc == RC_OK &&
+        s->wanted == WANTED_GIVEN) { /* an operator has forced a start at the primary site (H1) */
         rc = store_call_off(s, e);
     }
     if (rc == RC_OK && (bytes == 0 || bytes > STORE_DELTA_MAX)) {
@@ -174,7 +178,7 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
     if (rc != RC_OK) {
         return rc;
     }
-    if (s->has->waitings == STORE_WAITING_MAX) { /* something was in the way: e says what, if it still is */
+    if (s->has->waitings == STORE_WAITING_MAX) { /* applying them failed earlier, so retry */
         rc = store_flush(s, e);
         if (rc != RC_OK) {
             return rc;
@@ -188,7 +192,7 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
     return store_room(s, bytes - *at, e);
 }
 
-/* ---- judging it ---- */
+/* ---- validating a delta ---- */
 
 bool store_is_disk(const char *name)
 {
@@ -225,7 +229,7 @@ static int check_disks(const struct delta_head *h, struct err *e)
                : err_set(e, RC_BAD_INPUT, "the received file of disk changes is invalid: it lists no disks");
 }
 
-/* Reads all of it, and what it will take in the images. */
+/* Validates all extents, and sums the space that they will need in the images. */
 static int read_through(struct delta_reader *r, const struct delta_head *h, uint64_t *bytes, struct err *e)
 {
     struct delta_extent x;
@@ -266,9 +270,9 @@ static int judge(const struct store *s, int fd, uint64_t point, uint32_t part, s
     return rc == RC_OK ? store_room(s, w->bytes, e) : rc;
 }
 
-/* ---- taking it ---- */
+/* ---- storing a delta ---- */
 
-/* A point that begins anew upon the newest one: what came of the last try is of no use. */
+/* Deletes the parts of an abandoned point, if the next point starts over from another base. */
 static void forget_parts(struct store *s, const struct waiting *next)
 {
     struct store_has *h = s->has;
