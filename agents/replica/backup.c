@@ -41,7 +41,7 @@
 #include "replica/store/store_impl.h"
 #include "volume/volume.h"
 
-/* ---- the backup's folder answers a cycle in place of another site (send.h) ---- */
+/* ---- the interface of send.h, implemented on the backup directory ---- */
 
 #define PIECE (4u << 20)
 
@@ -73,7 +73,7 @@ int send_state(struct sender *s, struct sent *out, struct err *e)
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
-/* What is still missing of it there. */
+/* Copies the delta file to `path`, resuming at offset `at`. */
 static int copy_rest(const struct sender *s, int from, const char *path, uint64_t at, uint64_t size,
                      struct err *e)
 {
@@ -129,17 +129,17 @@ int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, stru
 
 #define LOCKS   "/run/clusterd/backups"
 #define AGAIN_S 2
-#define BAR_MS  500   /* on a terminal one line is redrawn so often, … */
-#define LINE_MS 30000 /* … elsewhere another one comes */
+#define BAR_MS  500   /* progress update interval on a terminal */
+#define LINE_MS 30000 /* progress update interval otherwise */
 
-/* ---- what is seen meanwhile ---- */
+/* ---- progress output ---- */
 
 static struct {
     struct cycle_news news;
     const char *name;
     bool quiet, drawn;
     int64_t said_ms;
-} now; /* sender.alive() has no argument */
+} now; /* global, because sender.alive() takes no argument */
 
 static void wipe(void)
 {
@@ -162,7 +162,7 @@ static void show(void)
                   (double)now.news.bytes / (1 << 30), (double)now.news.of / (1 << 30), bar ? "\033[K" : "\n");
 }
 
-/* Somebody else is at work on the VM: true after a pause, false once the time for that is over. */
+/* Reports that the VM is busy and pauses before a retry. Returns false once the deadline has passed. */
 static bool waits(const struct err *e, int64_t until, char said[512])
 {
     wipe();
@@ -174,7 +174,7 @@ static bool waits(const struct err *e, int64_t until, char said[512])
     return monotonic_ms() < until;
 }
 
-/* ---- making one ---- */
+/* ---- creating a backup ---- */
 
 struct backup {
     struct work work;
@@ -243,7 +243,8 @@ static int read_wish(struct backup *b, struct json_object *request, struct err *
     return folder_in(dir, b->vm.name, b->vm.uuid, b->site.folder, e);
 }
 
-/* In turns with whoever else is at work on the VM. What has moved meanwhile begins the wait anew. */
+/* Runs the backup cycle, and retries while another operation uses the VM. Any progress restarts the
+ * timeout. */
 static int run(struct backup *b, struct err *e)
 {
     char said[512] = "";
@@ -268,7 +269,7 @@ static int run(struct backup *b, struct err *e)
     return rc;
 }
 
-/* All of it comes into the images, which any program can read then, and older points go. */
+/* Applies all deltas to the images, so that any program can read them, and removes old recovery points. */
 static int finish(const struct backup *b, struct json_object *result, struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -298,11 +299,11 @@ int backup_make(struct json_object *request, struct json_object *result, struct 
     struct backup *b = calloc(1, sizeof *b);
     int rc = b != NULL ? read_wish(b, request, e) : err_set(e, RC_NO_MEMORY, "out of memory"), lock;
 
-    if (b != NULL && rc == RC_OK) { /* two would take each other's marks */
+    if (b != NULL && rc == RC_OK) { /* two backups would disturb each other's change tracking */
         lock = lock_take(LOCKS, b->vm.uuid, b->wait_ms, e);
         rc = lock >= 0 ? run(b, e) : lock;
         rc = rc == RC_OK ? finish(b, result, e) : rc;
-        /* The settings as they are now; a point has none of its own. */
+        /* Only the current settings are stored, not one set per recovery point. */
         rc = rc == RC_OK ? notes_save_settings(b->site.folder, get_json(request, "settings"), e) : rc;
         if (lock >= 0) {
             (void)close(lock);
@@ -312,9 +313,9 @@ int backup_make(struct json_object *request, struct json_object *result, struct 
     return rc;
 }
 
-/* ---- looking at them ---- */
+/* ---- listing backups ---- */
 
-/* Those of its disks. */
+/* Lists the paths of the disk images of a recovery point, without the firmware state. */
 static struct json_object *images_of(struct store *s, uint64_t point)
 {
     struct json_object *list = json_object_new_array();
@@ -330,7 +331,7 @@ static struct json_object *images_of(struct store *s, uint64_t point)
     return list;
 }
 
-/* The VM's first disk, by its newest definition; NULL: not known. */
+/* Returns the path of the VM's first writable disk in its newest definition, or NULL if unknown. */
 static struct json_object *first_disk(const struct store *s)
 {
     const struct layer *newest = store_layer(s, 0);
@@ -408,12 +409,12 @@ int backup_look(struct json_object *request, struct json_object *result, struct 
 
 struct restore {
     struct store store;
-    struct placed_disk image[DELTA_DISKS_MAX]; /* of the backup */
+    struct placed_disk image[DELTA_DISKS_MAX]; /* the backup's images */
     unsigned images;
-    const char *xml; /* as it was then; the store's */
+    const char *xml; /* the definition at the recovery point; owned by the store */
     const char *name, *volume;
     bool copy, quiet;
-    struct domain domain; /* as it is going to be */
+    struct domain domain; /* the restored VM's definition */
     struct buf said;
     struct json_object *files;
 };
@@ -428,7 +429,7 @@ static const struct placed_disk *find_image(const struct restore *r, const char 
     return NULL;
 }
 
-/* ---- its definition ---- */
+/* ---- restoring the definition ---- */
 
 static void set_child(xmlNode *root, const char *name, const char *text)
 {
@@ -442,7 +443,7 @@ static void set_child(xmlNode *root, const char *name, const char *text)
     }
 }
 
-/* Another VM than the one that it was made of: it has addresses of its own as well. */
+/* Gives a copy its own identity: sets a new UUID and removes the MAC addresses. */
 static int make_another(struct domain *d, struct err *e)
 {
     CLEANUP(buf_fini) struct buf uuid = BUF_INIT;
@@ -463,7 +464,7 @@ static int make_another(struct domain *d, struct err *e)
     return rc;
 }
 
-/* A disk that was not in the backup, as one of the host's own, cannot come back by it. */
+/* Removes the disks that are not in the backup, such as host-local ones, from the definition. */
 static void drop_missing(struct restore *r)
 {
     char line[256];
@@ -481,7 +482,7 @@ static void drop_missing(struct restore *r)
     }
 }
 
-/* A network disk becomes a file, which takes no credentials. */
+/* Removes <auth>, because a network disk is restored as a file. */
 static void drop_credentials(const struct restore *r)
 {
     for (size_t i = 0; i < r->domain.n_disks; i++) {
@@ -494,7 +495,7 @@ static void drop_credentials(const struct restore *r)
     }
 }
 
-/* The definition as the VM gets it here, with new names for its disks. */
+/* Builds the restored VM's definition, with new paths for its disks. */
 static int make_definition(struct restore *r, struct err *e)
 {
     struct domain_arrival to = {.folder = r->volume};
@@ -510,7 +511,7 @@ static int make_definition(struct restore *r, struct err *e)
     rc = r->copy ? make_another(&r->domain, e) : RC_OK;
     drop_credentials(r);
     drop_missing(r);
-    firmware_strip(r->domain.tree); /* its place is beside the new disks */
+    firmware_strip(r->domain.tree); /* the firmware state goes next to the new disks */
     if (rc != RC_OK || domain_renew(&r->domain) != RC_OK || getrandom(&to.chance, sizeof to.chance, 0) < 0) {
         return rc != RC_OK ? rc : err_set(e, RC_NO_MEMORY, "out of memory");
     }
@@ -518,9 +519,9 @@ static int make_definition(struct restore *r, struct err *e)
     return domain_renew(&r->domain) == RC_OK ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
-/* ---- its disks ---- */
+/* ---- restoring the disks ---- */
 
-/* Bytes that are no zeros. */
+/* Adds the size of the image's non-zero data to *bytes. */
 static int measure(const struct placed_disk *image, uint64_t *bytes, struct err *e)
 {
     struct disk *d = NULL;
@@ -536,7 +537,7 @@ static int measure(const struct placed_disk *image, uint64_t *bytes, struct err 
     return rc;
 }
 
-/* A volume that is full stops the VMs that write there. */
+/* Checks for enough free space, because a full volume would pause the VMs that write to it. */
 static int check_room(const struct restore *r, struct err *e)
 {
     uint64_t bytes = VOLUME_RESERVE, left;
@@ -609,14 +610,14 @@ static int copy_disks(struct restore *r, struct err *e)
     return rc;
 }
 
-/* ---- the whole ---- */
+/* ---- the restore action ---- */
 
 int backup_read(struct store *s, const char *folder, struct err *e)
 {
     bool sealed = access(folder, W_OK) < 0 && errno == EROFS;
     int rc = sealed ? store_look(s, folder, e) : store_open(s, folder, false, e);
 
-    s->each = true; /* what a backup has left to be done may be done here */
+    s->each = true; /* any pending deltas are then applied as for a backup */
     return rc;
 }
 
@@ -646,7 +647,7 @@ static void drop_files(const struct restore *r)
         (void)snprintf(path, sizeof path, "%s", text_at(r->files, i));
         (void)unlink(path);
         *strrchr(path, '/') = '\0';
-        (void)rmdir(path); /* the VM's folder, if nothing else is there */
+        (void)rmdir(path); /* the VM's directory, if it is empty */
     }
 }
 
@@ -655,7 +656,8 @@ static void on_end(int sig)
     (void)sig;
 }
 
-/* What ends us ends the program that copies, and what it has made is deleted. */
+/* Survives termination signals. They still stop the qemu-img child, and the incomplete files are then
+ * deleted. */
 static void outlive_signals(void)
 {
     static const int ends[] = {SIGINT, SIGTERM, SIGHUP};

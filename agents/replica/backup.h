@@ -1,12 +1,12 @@
 /*
- * backup.h - backups: a VM's disks, definition and what its firmware keeps, in a folder DIR/NAME-UUID.
+ * backup.h - backs up a VM's disks, definition and firmware state to a directory DIR/NAME-UUID.
  *
- * A backup is a cycle (cycle.h) that has that folder in the place of another site: backup.c answers
- * what a cycle asks, as send.c does in the replicator, and keeps the folder as a site keeps a replica
- * (store.h). So a backup that is interrupted anywhere leaves the last whole point as it was, and the next one
- * goes on.
+ * A backup is a replication cycle (cycle.h) whose target is that directory instead of another site.
+ * backup.c implements the interface of send.h, and stores the data like a replica (store.h). An
+ * interrupted backup therefore leaves the last complete recovery point intact, and the next backup resumes
+ * it.
  *
- * These are actions of the program `replicas`, which has backup.c instead of send.c.
+ * These functions are actions of the program `replicas`, which links backup.c instead of send.c.
  */
 #ifndef CLUSTERD_REPLICA_BACKUP_H
 #define CLUSTERD_REPLICA_BACKUP_H
@@ -16,27 +16,34 @@
 #include "common/err.h"
 #include "replica/send/send.h"
 
-#define BACKUP_KEEP 7 /* points that a new folder keeps, unless somebody says otherwise */
+#define BACKUP_KEEP 7 /* default number of recovery points for a new backup */
 
 /*
- * {"name", "uuid", "volume": for the spool, "dir": DIR, "keep": 0 as before, "settings",
- *  "definition": of a VM that is off, "off_since": from clusterd's answer to `replica scratch`,
- *  "wait_ms": for others who are at work on the VM, "quiet"}:
- * {"folder", "time_ms", "quiesced", "copied": all was read, "points"}
+ * Backs up a VM. The request has "name", "uuid", "settings", "quiet" and:
+ * - "volume": the volume for the spool;
+ * - "dir": the parent directory DIR;
+ * - "keep": the number of recovery points, or 0 for no change;
+ * - "definition": the domain XML, if the VM is stopped;
+ * - "off_since": from clusterd's answer to `replica scratch`;
+ * - "wait_ms": how long to wait for other operations on the VM.
+ *
+ * The result is {"folder", "time_ms", "quiesced", "copied": the whole disks were read, "points"}.
  */
 int backup_make(struct json_object *request, struct json_object *result, struct err *e);
-/* {"dir"}: {"backups": [{"vm", "uuid", "folder", "points": [{"point", "time_ms", "quiesced", "images"}…]}…]}:
- * the one that `dir` is, or all that are in it. */
+/* Lists the backup in the request's "dir", or else all backups in its subdirectories. The result is
+ * {"backups": [{"vm", "uuid", "folder", "points": [{"point", "time_ms", "quiesced", "images"}…]}…]}. */
 int backup_look(struct json_object *request, struct json_object *result, struct err *e);
 /*
- * {"folder", "point", "name", "volume": the path of one, "copy": the VM itself is there, "quiet"}:
- * {"xml", "settings", "files": [PATH…]: what was made, "said": [TEXT…]}. No file that is there is written.
+ * Restores a recovery point to new files. Never overwrites an existing file.
+ * - Request: {"folder", "point", "name", "volume": its path, "copy": the original VM still exists,
+ *   "quiet"}
+ * - Result: {"xml", "settings", "files": [created PATH…], "said": [MESSAGE…]}
  */
 int backup_restore(struct json_object *request, struct json_object *result, struct err *e);
 
-/* Opens the folder that a cycle of backup.c has: the site's. */
+/* Opens the store that a backup cycle writes to, which is the directory of s->site. */
 int backup_open(const struct sender *s, bool make, struct store *store, struct err *e);
-/* Opens any backup, to read what is in its points; one on a medium that is mounted to be read is as good. */
+/* Opens a backup to read its recovery points. Also works on a read-only file system. */
 int backup_read(struct store *s, const char *folder, struct err *e);
 
 #endif

@@ -22,13 +22,13 @@
 #include "replica/protocol/wire.h"
 
 #define HELLO_MS   10000  /* for the handshake, and for the first message */
-#define IDLE_MS    300000 /* a source may read its disks for so long between two questions */
-#define FRESH_S    10     /* who is accepted, and where to, is asked again after so long */
-#define LOCK_TRIES 150    /* an earlier line's end, or its deltas being applied, is waited for … */
-#define LOCK_MS    100    /* … so long each time */
+#define IDLE_MS    300000 /* the source may read its disks this long between two requests */
+#define FRESH_S    10     /* the list of accepted sites is fetched again after this time */
+#define LOCK_TRIES 150    /* attempts while an earlier connection holds the store's lock */
+#define LOCK_MS    100    /* pause between those attempts */
 #define SUMS_MAX   (MESSAGE_DATA_MAX / 16)
-#define SEEKS      15 /* a site waits so many seconds for a wish */
-#define ALONE_S    10 /* a wish whose command says nothing for so long is called off */
+#define SEEKS      15 /* seconds that a poll waits for a failover request */
+#define ALONE_S    10 /* a request is cancelled if its command is silent this long */
 
 _Static_assert(SUMS_MAX * sizeof(struct block_sum) == MESSAGE_DATA_MAX, "a checksum has 16 bytes");
 
@@ -38,13 +38,13 @@ struct receiver {
     time_t asked;
     struct wire *wire;
     char peer[WIRE_FINGERPRINT];
-    const struct work_site *site; /* of work */
-    uint8_t *data;                /* MESSAGE_DATA_MAX */
+    const struct work_site *site; /* points into work */
+    uint8_t *data;                /* buffer of MESSAGE_DATA_MAX bytes */
 };
 
-/* ---- who may speak ---- */
+/* ---- authorization ---- */
 
-/* A site that was removed meanwhile is not served any more. */
+/* Finds the peer's site, and refreshes the list periodically so that a removed site loses access. */
 static int look_up(struct receiver *r, struct err *e)
 {
     int rc = RC_OK;
@@ -57,7 +57,7 @@ static int look_up(struct receiver *r, struct err *e)
     return rc;
 }
 
-/* The site shows for the first time whose key it has: from now on its authority is enough. */
+/* Pairs a site that presents its secret for the first time. From then on, its CA identifies it. */
 static int pair(struct receiver *r, const char *secret, struct err *e)
 {
     const struct work_site *site = work_secret(&r->work, secret);
@@ -119,7 +119,8 @@ static int answer_hello(struct receiver *r, struct err *e)
 
 /* ---- the replica ---- */
 
-/* make: it may be new. Whoever else is at work there is waited for. */
+/* Opens the VM's store, and waits while another process holds its lock. With `make`, creates a missing
+ * store. */
 static int open_store(struct receiver *r, const struct request *q, bool make, struct store *s, struct err *e)
 {
     char folder[4096];
@@ -139,8 +140,8 @@ static int open_store(struct receiver *r, const struct request *q, bool make, st
     return rc;
 }
 
-/* The replica as it is. Of a VM that was handed over from here, and comes home, it begins with what is here.
- */
+/* Opens the replica read-only. For a VM that this site has handed over, first prepares the failback from
+ * its old data. */
 static int look(struct receiver *r, const struct request *q, struct store *s, struct err *e)
 {
     char folder[4096];
@@ -161,7 +162,7 @@ static int look(struct receiver *r, const struct request *q, struct store *s, st
     return rc;
 }
 
-/* For the day on which that site says nothing any more. */
+/* Records the primary site's report, which is needed if that site is later lost. */
 static void note_word(const struct store *s, const struct request *q)
 {
     struct last_word w;
@@ -245,7 +246,7 @@ static int answer_sums(struct receiver *r, const struct request *q, struct json_
     return rc;
 }
 
-/* ---- VMs that are wanted here (H1) ---- */
+/* ---- failover requests (H1) ---- */
 
 static void site_folder(const struct receiver *r, char out[4096])
 {
@@ -273,7 +274,7 @@ static int answer_wishes(struct receiver *r, struct json_object **answer)
     return RC_OK;
 }
 
-/* Whether the command still waits that this is about, unless all is decided. */
+/* True if the failover request in `q` is still pending and its command is still waiting. */
 static bool is_awaited(struct receiver *r, const struct request *q, const char *site)
 {
     bool open = true, lives = false;
@@ -292,7 +293,8 @@ static bool is_awaited(struct receiver *r, const struct request *q, const char *
     return lives;
 }
 
-/* What the VM's own site says of a wish; it hears whether that still stands. */
+/* Handles the primary site's report on a failover request, and replies whether the request is still
+ * pending. */
 static int answer_give(struct receiver *r, const struct request *q, struct json_object **answer,
                        struct err *e)
 {
@@ -324,9 +326,9 @@ static int answer_give(struct receiver *r, const struct request *q, struct json_
     return rc;
 }
 
-/* ---- a delta ---- */
+/* ---- receiving deltas and memory ---- */
 
-/* An earlier line of the same site may not have noticed yet that it is dead. */
+/* Locks the partial file, because an earlier connection from the same site may not have timed out yet. */
 static int lock_file(int fd, const char *path, uint64_t at, struct err *e)
 {
     struct stat st;
@@ -340,7 +342,7 @@ static int lock_file(int fd, const char *path, uint64_t at, struct err *e)
                          "the replica site is already receiving these disk changes over another connection");
 }
 
-/* The data that are still missing, to the end of the file, which has `at` bytes. */
+/* Receives the missing data and appends it to the file, which already has `at` bytes. */
 static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t missing, struct err *e)
 {
     AUTO_CLOSE int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -357,7 +359,7 @@ static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t
                          "protocol error: the primary site sent an unexpected message while transferring "
                          "disk changes");
         }
-        errno = 0; /* a short write sets none */
+        errno = 0; /* a short write does not set errno */
         if (rc == RC_OK && write(fd, r->data, len) != (ssize_t)len) {
             rc = err_set(e, RC_IO, "cannot write '%s': %s", path,
                          errno != 0 ? strerror(errno) : "the volume is full");
@@ -367,7 +369,7 @@ static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t
     return rc;
 }
 
-/* What of it is still missing. */
+/* Gets the path of the offered file, and in *at how much of it has already arrived. */
 static int take_offer(struct receiver *r, const struct request *q, char path[4096], uint64_t *at,
                       struct err *e)
 {
@@ -381,7 +383,7 @@ static int take_offer(struct receiver *r, const struct request *q, char path[409
     return rc;
 }
 
-/* The source hears that the delta is safe before it is applied, and goes on. */
+/* Stores a received delta. Confirms it before applying it, so that the source can continue. */
 static int store_delta(struct receiver *r, const struct request *q, struct err *e)
 {
     struct store_terms terms = {.every_ms = q->every_ms, .limit = q->limit};
@@ -398,7 +400,7 @@ static int store_delta(struct receiver *r, const struct request *q, struct err *
     rc = rc == RC_OK ? wire_send(r->wire, message_new("done"), NULL, e) : rc;
     if (rc == RC_OK && store_is_due(&s)) {
         (void)wire_busy(r->wire, NULL);
-        (void)store_apply(&s, e); /* what failed is tried again with the next one */
+        (void)store_apply(&s, e); /* a failure is retried with the next delta */
     }
     return rc;
 }
@@ -416,7 +418,8 @@ static int store_its_memory(struct receiver *r, const struct request *q, struct 
     return rc == RC_OK ? wire_send(r->wire, message_new("done"), NULL, e) : rc;
 }
 
-/* While the data come, which may take hours, the replica is free for tests, and to be taken over. */
+/* Receives a file. The transfer may take hours, so the store stays unlocked meanwhile, for tests and
+ * failover. */
 static int answer_offer(struct receiver *r, const struct request *q, struct err *e)
 {
     struct json_object *from;
@@ -442,7 +445,7 @@ static int answer_offer(struct receiver *r, const struct request *q, struct err 
     return q->kind == REQUEST_MEMORY ? store_its_memory(r, q, e) : store_delta(r, q, e);
 }
 
-/* ---- the line ---- */
+/* ---- the request loop ---- */
 
 static int answer(struct receiver *r, const struct request *q, struct err *e)
 {
@@ -490,7 +493,7 @@ static int answer(struct receiver *r, const struct request *q, struct err *e)
     return m != NULL ? wire_send(r->wire, m, r->data, e) : rc;
 }
 
-/* One request after the other. What is wrong with one does not end the line. */
+/* Answers requests one after another. A failed request does not close the connection. */
 static int answer_all(struct receiver *r, struct err *e)
 {
     for (;;) {

@@ -1,7 +1,7 @@
 /*
- * receive.h - the side of a line that has the replicas: answers one site until it goes.
+ * receive.h - the replica site's end of a connection: answers one site's requests until it disconnects.
  *
- * For a process of its own: whatever hangs here, a disk above all, holds up nothing else.
+ * Each connection runs in its own process, so that a hang, such as on a disk, blocks nothing else.
  */
 #ifndef CLUSTERD_REPLICA_RECEIVE_H
 #define CLUSTERD_REPLICA_RECEIVE_H
@@ -9,8 +9,8 @@
 #include "replica/protocol/work.h"
 
 /*
- * Serves the accepted connection fd, which is taken over. RC_OK: the other side has closed it, or asked
- * nothing for a while; else e says who it was and what went wrong.
+ * Serves the accepted socket `fd` and takes ownership of it. Returns RC_OK if the peer has disconnected or
+ * was idle for too long. Otherwise e names the site and the error.
  */
 int receive_serve(int fd, const struct daemon *daemon, const char *pki, struct err *e);
 

@@ -1,7 +1,7 @@
 /*
- * replica.c - the replicator: one process on each node, beside clusterd. It asks clusterd what there is to
- * replicate, begins the cycles of this node's VMs when they are due, answers the sites whose replicas lie
- * here, and tells clusterd what has changed.
+ * replica.c - the replicator, a service that runs next to clusterd on each node. It asks clusterd what to
+ * replicate, starts the cycles of this node's VMs when they are due, serves the sites whose replicas are
+ * stored here, and reports changes to clusterd.
  */
 #include <errno.h>
 #include <netinet/in.h>
@@ -35,21 +35,21 @@
 /* ---- connections to sites ---- */
 
 /*
- * The lines to other sites that are about no VM: a new site is greeted, and one that has replicas
- * of this cluster's VMs is listened to, for it may want one (H1).
+ * The connections to other sites that do not belong to a VM. The replicator pairs with each new site, and
+ * polls each site that holds replicas of this cluster's VMs for failover requests (H1).
  */
 
 struct sites {
     struct tasks *tasks;
     const struct work *work;
     const struct daemon *daemon;
-    void (*begin)(void *ctx); /* the first in each process */
+    void (*begin)(void *ctx); /* called first in each child process */
     void *ctx;
-    int64_t greet; /* when new sites are greeted again */
+    int64_t greet; /* time of the next attempt to pair with new sites */
 };
 
 #define GREET_MS 20000
-#define AGAIN_S  5 /* until a site that does not answer is tried again */
+#define AGAIN_S  5 /* delay before an unresponsive site is tried again */
 
 static void open_line(const struct sites *s, const struct task *t, struct work_vm *none, struct sender *to)
 {
@@ -60,7 +60,7 @@ static void open_line(const struct sites *s, const struct task *t, struct work_v
     to->alive = task_alive;
 }
 
-/* A key that was typed is tried at once, and not with the first replica. */
+/* Pairs with a newly added site immediately, so that a wrong key shows before the first replication. */
 static int greet(struct task *t, void *ctx)
 {
     struct work_vm none;
@@ -88,7 +88,7 @@ static int listen_to(struct task *t, void *ctx)
     return rc;
 }
 
-/* site: NULL: any. */
+/* Finds a task of this kind for `site`, or for any site if `site` is NULL. */
 static struct task *find_task(const struct sites *s, enum task_kind kind, const char *site)
 {
     for (unsigned i = 0; i < TASKS_MAX; i++) {
@@ -116,7 +116,7 @@ static void greet_new(struct sites *s, int64_t now)
     int64_t next = s->greet;
 
     if (find_task(s, TASK_GREET, NULL) != NULL) {
-        return; /* one may hang */
+        return; /* an earlier attempt may hang */
     }
     for (unsigned i = 0; i < s->work->sites && now >= s->greet; i++) {
         const struct work_site *site = &s->work->site[i];
@@ -129,7 +129,7 @@ static void greet_new(struct sites *s, int64_t now)
     s->greet = next;
 }
 
-/* Begins and ends what the work asks for. */
+/* Starts and stops the pairing and polling tasks, as the current work requires. */
 static void sites_keep(struct sites *s, int64_t now_ms)
 {
     greet_new(s, now_ms);
@@ -139,7 +139,7 @@ static void sites_keep(struct sites *s, int64_t now_ms)
 
         if (site->hears && t == NULL) {
             begin_site_task(s, site, TASK_HEAR);
-        } else if (!site->hears && t != NULL) { /* another node does */
+        } else if (!site->hears && t != NULL) { /* another node polls now */
             (void)kill(t->pid, SIGKILL);
         }
     }
@@ -154,16 +154,16 @@ struct replicator {
     struct schedule schedule;
     struct tasks tasks;
     struct sites sites;
-    bool soon; /* somebody waits for what comes next */
+    bool soon; /* run the next tick immediately */
     int listener, port, signals;
-    int quiet;         /* the last error of clusterd, and … */
-    char refusal[512]; /* … its last refusal: each is said once */
-    char deaf[512];    /* why the last new site did not answer */
-    int64_t prove;     /* when it is looked again which replica is to be tried, and … */
-    char unable[512];  /* … what was wrong here the last time */
+    int quiet;         /* the last error code from fetching the work; logged once */
+    char refusal[512]; /* clusterd's last refusal; logged once */
+    char deaf[512];    /* the last pairing error */
+    int64_t prove;     /* time of the next check for a due boot test */
+    char unable[512];  /* the last error in running a boot test */
 };
 
-/* journald reads the level. */
+/* Logs to stderr, with a level prefix that journald understands. */
 static void say(int level, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 static void say(int level, const char *fmt, ...)
 {
@@ -176,7 +176,7 @@ static void say(int level, const char *fmt, ...)
     (void)fprintf(stderr, "<%d>%s\n", level, text);
 }
 
-/* The connection ends with the answer: no process that is begun later may hold it. */
+/* Calls clusterd and then disconnects, so that no child process inherits the connection. */
 static int call(void *ctx, const char *command, struct json_object *args, struct json_object **result,
                 struct err *e)
 {
@@ -187,7 +187,7 @@ static int call(void *ctx, const char *command, struct json_object *args, struct
     return rc;
 }
 
-/* ---- what runs in processes ---- */
+/* ---- tasks that run in child processes ---- */
 
 static void begin_task(void *ctx)
 {
@@ -213,7 +213,7 @@ static int serve(struct task *t, void *ctx)
     (void)t;
     begin_task(line->r);
     rc = receive_serve(line->fd, &line->r->daemon, PKI_DIR, &e);
-    if (rc != RC_OK) { /* lines die every day, and the deltas go on on the next one */
+    if (rc != RC_OK) { /* connections fail routinely, and transfers resume on the next one */
         say(wire_is_down(rc) ? LOG_INFO : LOG_WARNING, "%s", e.msg);
     }
     return rc;
@@ -246,11 +246,11 @@ static int run_cycle(struct task *t, void *ctx)
         send_end(&to);
         return rc;
     }
-    /* libvirt has no definition of a VM that is off. */
+    /* libvirt has no definition of a stopped VM. */
     if (vm->off && (definition = daemon_show_vm(&r->daemon, t->name, &t->news.err)) == NULL) {
         return t->news.err.rc;
     }
-    if (vm->off) { /* as it starts the next time */
+    if (vm->off) { /* prefer the definition for the next start */
         to.definition = message_text(definition, "next_xml");
         to.definition = to.definition[0] != '\0' ? to.definition : message_text(definition, "xml");
         to.stayed_off = stayed_off;
@@ -262,7 +262,7 @@ static int run_cycle(struct task *t, void *ctx)
     return rc;
 }
 
-/* H1, H2: has the site taken the VM over? */
+/* Asks the replica site whether it has taken the VM over (H1, H2). */
 static int ask_site(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
@@ -306,7 +306,7 @@ static void rest(void)
     (void)sleep(PROVE_LOOK_S);
 }
 
-/* Copies of the replicas that lie here are started, one at a time. */
+/* Runs boot tests of the replicas that are stored here, one at a time. */
 static int prove_replicas(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
@@ -364,7 +364,7 @@ static void begin(struct replicator *r, enum task_kind kind, const struct work_v
     }
 }
 
-/* ---- what clusterd hears ---- */
+/* ---- reports to clusterd ---- */
 
 static int tell(struct replicator *r, const char *command, struct json_object *args)
 {
@@ -434,9 +434,9 @@ static void tell_health(struct replicator *r)
     }
 }
 
-/* ---- the loop ---- */
+/* ---- the main loop ---- */
 
-/* said: what was said the last time. */
+/* Logs a task's error unless it equals the previous one, which `said` holds. */
 static void say_once(const struct task *t, char said[512])
 {
     if (t->rc != RC_OK && strcmp(said, t->news.err.msg) != 0) {
@@ -466,12 +466,12 @@ static void end_task(struct replicator *r, struct task *t)
         turn->wanted = t->open;
     }
     if (t->kind == TASK_CYCLE && turn != NULL) {
-        bool ended = turn->rests && (vm == NULL || !vm->off); /* by see_cycles() */
+        bool ended = turn->rests && (vm == NULL || !vm->off); /* killed by see_cycles() */
 
         if (t->rc != RC_OK && t->rc != RC_BUSY && !ended && strcmp(turn->err.msg, t->news.err.msg) != 0) {
-            say(LOG_WARNING, "VM '%s': %s", t->name, t->news.err.msg); /* once, however often it is tried */
+            say(LOG_WARNING, "VM '%s': %s", t->name, t->news.err.msg); /* once, not per retry */
         }
-        if (t->rc == RC_OK) { /* else it may not have been heard */
+        if (t->rc == RC_OK) { /* a failed cycle may not have the boot test result */
             turn->proven_ms = t->news.proven_ms;
             (void)snprintf(turn->unproven, sizeof turn->unproven, "%s", t->news.unproven);
         }
@@ -481,7 +481,8 @@ static void end_task(struct replicator *r, struct task *t)
     t->kind = TASK_NONE;
 }
 
-/* Open only while a site is accepted: else this host offers nothing. */
+/* Opens or closes the listening socket. The port is open only while this cluster accepts replicas from
+ * some site. */
 static void keep_port(struct replicator *r)
 {
     struct sockaddr_in6 a = {.sin6_family = AF_INET6, .sin6_port = htons(r->work.port)};
@@ -528,7 +529,8 @@ static void begin_due(struct replicator *r)
     }
 }
 
-/* The disks of a VM that is to start are let go at once. */
+/* Updates the schedule from the running cycles. Kills a cycle that reads a stopped VM's disks when the VM
+ * is about to start. */
 static void see_cycles(struct replicator *r)
 {
     for (unsigned i = 0; i < TASKS_MAX; i++) {
@@ -545,7 +547,7 @@ static void see_cycles(struct replicator *r)
     }
 }
 
-/* An operator has chosen when the first copy begins. */
+/* Pauses replication until the start time that the operator chose for the first copy. */
 static void hold_first_copies(struct replicator *r)
 {
     for (unsigned i = 0; i < r->work.vms; i++) {
@@ -587,7 +589,7 @@ static void take_line(struct replicator *r)
     }
 }
 
-/* True: it is to end. */
+/* Handles pending signals and reaps finished tasks. Returns true if the replicator must exit. */
 static bool take_signal(struct replicator *r)
 {
     struct signalfd_siginfo info;
@@ -604,7 +606,7 @@ static bool take_signal(struct replicator *r)
     return false;
 }
 
-/* Somebody waits for a VM that goes to another site. */
+/* Ticks faster during a failover, because an operator is waiting for it. */
 static int64_t tick_ms(const struct replicator *r)
 {
     for (unsigned i = 0; i < r->work.vms; i++) {

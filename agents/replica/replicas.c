@@ -1,10 +1,10 @@
 /*
- * replicas.c - the program `replicas`: what lies on a volume of replicas, for `clusterctl replica` on this
- * host; and backups, for `clusterctl vm backup` (backup.h).
+ * replicas.c - the helper program `replicas`. It manages the replicas stored on a volume for `clusterctl
+ * replica`, and backups for `clusterctl vm backup` (backup.h).
  *
  *     replicas ACTION <REQUEST >ANSWER
  *
- * Both are one JSON object, as those of the program `host` are (agents/host/host.h).
+ * The request and the answer are each one JSON object, as for the program `host` (agents/host/host.h).
  */
 #include <dirent.h>
 #include <stdio.h>
@@ -28,11 +28,11 @@
 #include "replica/protocol/notes.h"
 #include "replica/store/store_impl.h"
 
-#define REQUEST_MAX (1u << 20) /* of a VM that is off it has the definition */
+#define REQUEST_MAX (1u << 20) /* may contain a stopped VM's definition */
 
-/* ---- look ---- */
+/* ---- the action `look` ---- */
 
-/* What the program that sends says of the VM's replica at another site (docs/formats.md). */
+/* Adds the sending side's statistics for a VM that is replicated to another site (docs/formats.md). */
 static void look_at_figures(const char *volume, const char *uuid, struct json_object *figures)
 {
     AUTO_JSON struct json_object *o = NULL;
@@ -80,7 +80,7 @@ static struct json_object *describe(const struct store *s)
     return o;
 }
 
-/* All folders of one site: VOLUME/replicas/SITE. */
+/* Describes all replicas from one site, which are stored in VOLUME/replicas/SITE. */
 static void look_at_site(const char *path, struct json_object *received)
 {
     AUTO_CLOSEDIR DIR *dir = opendir(path);
@@ -98,7 +98,8 @@ static void look_at_site(const char *path, struct json_object *received)
     }
 }
 
-/* {"volume": PATH, "vms": [UUID…], "sites": [NAME…]}: {"figures": {UUID: {…}}, "received": [{…}…]} */
+/* Lists the statistics and replicas on a volume. The request is {"volume": PATH, "vms": [UUID…], "sites":
+ * [NAME…]}, and the result is {"figures": {UUID: {…}}, "received": [{…}…]}. */
 static int look(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct json_object *vms = get_json(request, "vms"), *figures = json_object_new_object();
@@ -119,7 +120,7 @@ static int look(struct json_object *request, struct json_object *result, struct 
     return RC_OK;
 }
 
-/* ---- what is done with one ---- */
+/* ---- actions on one replica ---- */
 
 static uint64_t the_point(struct json_object *request)
 {
@@ -131,7 +132,7 @@ static uint64_t the_wish(struct json_object *request)
     return json_object_get_uint64(get_json(request, "wish"));
 }
 
-/* The definition as this site takes it. */
+/* Adapts the definition to this site and adds it to the result. */
 static int put_definition(struct json_object *request, struct json_object *result, const char *xml, bool copy,
                           struct err *err)
 {
@@ -145,7 +146,7 @@ static int put_definition(struct json_object *request, struct json_object *resul
     return RC_OK;
 }
 
-/* D4: what its firmware has kept at its own site lies where the agents look for it. */
+/* Puts the replicated firmware state where the agents expect it (D4). */
 static int place_firmware(struct store *s, const char *xml, struct err *err)
 {
     struct placed_disk *image = calloc(DELTA_DISKS_MAX, sizeof *image);
@@ -166,7 +167,8 @@ static int place_firmware(struct store *s, const char *xml, struct err *err)
     return rc;
 }
 
-/* H1: it goes on with what it had in memory, unless that came for nothing: by an operator's word. */
+/* Puts the transferred memory where the agents restore it from (H1). After a forced failover, the memory
+ * is not used. */
 static int place_memory(struct store *s, struct json_object *result, struct err *err)
 {
     uint64_t tag = 0;
@@ -178,7 +180,7 @@ static int place_memory(struct store *s, struct json_object *result, struct err 
     return rc;
 }
 
-/* With which the VM ran here before. */
+/* Adds the settings from when the VM last ran at this site. */
 static void put_settings(const char *folder, struct json_object *result)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -190,7 +192,7 @@ static void put_settings(const char *folder, struct json_object *result)
     }
 }
 
-/* Its own site has said which address it is to have here. */
+/* Gives the guest the IP address that the primary site has specified for this site, if any. */
 static int give_address(const char *folder, struct json_object *result, struct err *err)
 {
     struct last_word word;
@@ -210,9 +212,9 @@ static int give_address(const char *folder, struct json_object *result, struct e
     return RC_OK;
 }
 
-/* {"folder", "point", "networks": {OLD: NEW}, "wish": by which it was given, 0: none}: {"xml", "settings",
- * "saved": the tag of its memory}. The VM is this site's own from now on (H1, H2); repeated, it says the
- * same. */
+/* Takes the VM over, so that it belongs to this site (H1, H2). Repeating the action gives the same result.
+ * - Request: {"folder", "point", "networks": {OLD: NEW}, "wish": the failover request's number, or 0}
+ * - Result: {"xml", "settings", "saved": the tag of the saved memory} */
 static int take_over(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;
@@ -220,10 +222,9 @@ static int take_over(struct json_object *request, struct json_object *result, st
     int rc = store_open(&s, message_text(request, "folder"), false, err);
 
     if (rc == RC_OK) {
-        rc = the_wish(request) != 0 ? store_check_given(&s, the_wish(request), err)
-             : s.state == STORE_TAKEN_OVER
-                 ? RC_OK
-                 : store_call_off(&s, err); /* whatever it was given by counts no more */
+        rc = the_wish(request) != 0        ? store_check_given(&s, the_wish(request), err)
+             : s.state == STORE_TAKEN_OVER ? RC_OK
+                                           : store_call_off(&s, err); /* voids any earlier release */
         rc = rc == RC_OK ? store_take_over(&s, the_point(request), &xml, err) : rc;
         rc = rc == RC_OK ? put_definition(request, result, xml, false, err) : rc;
         rc = rc == RC_OK ? place_firmware(&s, message_text(result, "xml"), err) : rc;
@@ -231,7 +232,7 @@ static int take_over(struct json_object *request, struct json_object *result, st
         store_close(&s);
     }
     put_settings(message_text(request, "folder"), result);
-    if (rc == RC_OK && get_json(result, "saved") == NULL) { /* else the guest runs on */
+    if (rc == RC_OK && get_json(result, "saved") == NULL) { /* a resumed guest keeps its address */
         rc = give_address(message_text(request, "folder"), result, err);
     }
     if (rc == RC_OK) {
@@ -240,8 +241,8 @@ static int take_over(struct json_object *request, struct json_object *result, st
     return rc;
 }
 
-/* {"folder", "point", "copy": PATH, "network": NAME}: {"xml"} of a VM with copies of the disks, which lie in
- * `copy` (H3). */
+/* Creates a test copy in the directory "copy" (H3). The request is {"folder", "point", "copy": PATH,
+ * "network": NAME}, and the result is the test VM's {"xml"}. */
 static int test(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;
@@ -255,7 +256,8 @@ static int test(struct json_object *request, struct json_object *result, struct 
     return rc == RC_OK ? put_definition(request, result, xml, true, err) : rc;
 }
 
-/* {"folder", "copy", "disks"}: the copy is deleted. disks: as the cluster knew them while it was a VM. */
+/* Deletes a test copy. The request is {"folder", "copy", "disks": the test VM's disks, as the cluster
+ * listed them}. */
 static int test_end(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -269,7 +271,8 @@ static int test_end(struct json_object *request, struct json_object *result, str
     return rc;
 }
 
-/* {"folder", "disk": NAME, "file": PATH}: a copy of the disk that was carried here. */
+/* Seeds the replica from a disk copy that was brought here offline. The request is {"folder", "disk":
+ * NAME, "file": PATH}. */
 static int seed(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -280,7 +283,8 @@ static int seed(struct json_object *request, struct json_object *result, struct 
                        : rc;
 }
 
-/* {"folder", "volume": PATH, "home": its folder on the site's volume}: it goes to that volume. */
+/* Moves the replica to another volume. The request is {"folder", "volume": PATH, "home": the replica's
+ * directory on the site's own volume}. */
 static int move(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -291,7 +295,7 @@ static int move(struct json_object *request, struct json_object *result, struct 
                        : rc;
 }
 
-/* {"folder"}: the VM has gone home, and is received again. */
+/* Resumes replication after the VM has failed back. The request is {"folder"}. */
 static int receive(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -301,7 +305,7 @@ static int receive(struct json_object *request, struct json_object *result, stru
     return rc == RC_OK ? store_receive_again(&s, err) : rc;
 }
 
-/* ---- a VM is wanted from its own site (H1) ---- */
+/* ---- requesting a planned failover (H1) ---- */
 
 static int beat(const struct store *s, struct json_object *request, struct err *err)
 {
@@ -316,7 +320,8 @@ static int beat(const struct store *s, struct json_object *request, struct err *
     return failover_request_refresh(site, &w, err);
 }
 
-/* {"folder", "networks"}: {"memory_mib"}, if the VM could go on here with its memory. */
+/* Checks that the VM could resume here from its memory. The request is {"folder", "networks"}, and the
+ * result is {"memory_mib"}. */
 static int fits(struct json_object *request, struct json_object *result, struct err *err)
 {
     uint64_t memory_mib = 0;
@@ -330,7 +335,8 @@ static int fits(struct json_object *request, struct json_object *result, struct 
     return rc;
 }
 
-/* {"folder", "memory": it is to come along, "precopy"}: {"wish": its number} */
+/* Records a failover request. The request is {"folder", "memory": also move the memory, "precopy"}, and
+ * the result is {"wish": the failover request's number}. */
 static int wish(struct json_object *request, struct json_object *result, struct err *err)
 {
     char site[4096];
@@ -339,7 +345,7 @@ static int wish(struct json_object *request, struct json_object *result, struct 
 
     if (rc == RC_OK) {
         store_site(s.folder, site);
-        if (s.wanted == WANTED_NOT) { /* what was said of an earlier wish is no news */
+        if (s.wanted == WANTED_NOT) { /* discard the reports on an earlier request */
             failover_request_remove(site, s.uuid);
         }
         rc = store_wish(&s, err);
@@ -349,8 +355,8 @@ static int wish(struct json_object *request, struct json_object *result, struct 
     return rc;
 }
 
-/* {"folder", "wish", "memory"}: {"state": wanted, given or called-off; "ran", "said", "said_ms"}. To be
- * called again and again: else the wish is called off. */
+/* Polls a failover request, which is cancelled unless this is called repeatedly. The request is {"folder",
+ * "wish", "memory"}, and the result is {"state": wanted, given or called-off, "ran", "said", "said_ms"}. */
 static int await(struct json_object *request, struct json_object *result, struct err *err)
 {
     char site[4096], said[WISH_SAID];
@@ -372,8 +378,8 @@ static int await(struct json_object *request, struct json_object *result, struct
     return rc;
 }
 
-/* {"folder", "taken"}: nobody waits any more. Unless the VM was taken over its own site may start it again.
- */
+/* Withdraws the failover request. Unless the VM was taken over, the primary site may start it again. The
+ * request is {"folder", "taken"}. */
 static int unwish(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;
@@ -396,7 +402,7 @@ static int unwish(struct json_object *request, struct json_object *result, struc
     return rc;
 }
 
-/* ---- the frame ---- */
+/* ---- main ---- */
 
 static const struct {
     const char *name;
