@@ -84,9 +84,9 @@ static void ask(int fd, pid_t pid, bool (*heard)(const char *said), char said[SA
     }
 }
 
-/* Runs the program and stores its wait status. out is its standard output, or -1 for /dev/null. heard is
- * as in program_ask(), or NULL. said gets the start of its standard error or, with heard, the end. Returns
- * RC_OK, or RC_FAILED if the program could not be started. */
+/* Runs the program and stores its wait status. out is its standard output, or -1 for /dev/null. The callback
+ * is as in program_ask(), or NULL. said gets the start of its standard error or, with a callback, the end.
+ * Returns RC_OK, or RC_FAILED if the program could not be started. */
 static int run_to_end(const char *const *args, char *const *env, int out, bool (*heard)(const char *said),
                       char said[SAID_MAX], int *status, struct err *e)
 {

@@ -32,8 +32,8 @@ int program_show(const char *const *args, struct err *e);
 
 /*
  * Like program_run(), for a long-running QEMU tool. Sends SIGUSR1 twice a second to request a progress
- * report, and passes the report to heard(), or "" if none came. If heard() returns false, the program is
- * terminated.
+ * report, and passes the report to the callback, or "" if none came. If the callback returns false, the
+ * program is terminated.
  */
 int program_ask(const char *const *args, bool (*heard)(const char *said), struct err *e);
 

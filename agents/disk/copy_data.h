@@ -46,7 +46,8 @@ int copy_data(struct copy_pace *p, int from, const char *from_name, int to, cons
 
 /* ---- updating a copy: the files are compared, and only the blocks that differ are written ---- */
 
-/* Like copy_data(), for a `to` with any contents. Both descriptors bypass the page cache afterwards. */
+/* Like copy_data(), but `to` may have any contents, and only differing blocks are written. Both
+ * descriptors bypass the page cache afterwards. */
 int copy_all_changes(struct copy_pace *p, const struct copy_pair *f, struct err *e);
 /* Repeats copy_all_changes() for the bytes from `at` to `end`. Call copy_finish() after the last range. */
 int copy_changes(struct copy_pace *p, const struct copy_pair *f, uint64_t at, uint64_t end, struct err *e);

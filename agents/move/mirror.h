@@ -129,7 +129,8 @@ void exact_fini(struct mirrors *m);
 /* ---- mirror_bitmap.c (`node` is QEMU's block node name of an image) ---- */
 
 int bitmap_begin(const struct mirrors *m, const char *node, struct err *e);
-/* Appends the sorted `struct range`s written since the previous call. Waits up to wait_ms for a backup. */
+/* Appends the sorted `struct range`s that the guest has written since the previous call. Waits up to
+ * wait_ms if a backup is using QEMU's NBD server. */
 int bitmap_take(const struct mirrors *m, const char *node, long wait_ms, struct buf *written, struct err *e);
 /* Fails if QEMU is using the disk's overlay, which a crashed libvirtd may not have recorded (D2). */
 int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct err *e);

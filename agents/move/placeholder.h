@@ -14,7 +14,7 @@
 
 #define DEVICE_LUNS_SIZE 240
 
-/* What two nodes compare to see that a volume's device is the same disk. */
+/* The properties that two nodes compare to verify that a volume's device is the same disk. */
 struct device_facts {
     unsigned long long bytes;
     char luns[DEVICE_LUNS_SIZE]; /* "" if unknown */

@@ -110,7 +110,7 @@ enum method {
     METHOD_SINGLE,
 };
 
-/* What a migration can use, as far as the source knows. */
+/* The features that a migration can use, as far as the source knows. */
 struct method_facts {
     bool mt;      /* the source's QEMU supports METHOD_MT */
     bool streams; /* neither a tunnel nor post-copy rules out parallel streams */

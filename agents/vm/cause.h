@@ -42,7 +42,8 @@ struct cause {
 const char *cause_word(enum cause_kind kind);
 /* Determines the cause of the last QEMU exit from `log`, the tail of the domain's log. */
 void cause_in_log(const char *log, struct cause *c);
-/* The last line that QEMU wrote to the domain's log since it was last started. False: there is none. */
+/* Gets the last line that QEMU wrote to the domain's log since it was last started. Returns false if there
+ * is none. */
 bool cause_last_line(const char *name, char *line, size_t size);
 /* Returns true if libvirt-guests was shutting this VM down when it stopped. `list` is the contents of that
  * service's list file, and `listed` is the file's modification time. */

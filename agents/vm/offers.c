@@ -11,7 +11,8 @@
 #include "vm/cpu.h"
 
 #define GUEST "/capabilities/guest[os_type='hvm']/arch"
-/* libvirt describes the first QEMU in its PATH. A local build says nothing about the packaged one. */
+/* XPath filter that excludes a locally built QEMU. libvirt describes the first QEMU in its PATH, and a
+ * local build says nothing about the packaged one. */
 #define PACKAGED "[not(starts-with(emulator, '/usr/local/'))]"
 
 struct key {
