@@ -36,8 +36,8 @@ static bool is_blank(gunichar c)
     return g_unichar_isspace(c) || c == '\v' || g_unichar_type(c) == G_UNICODE_FORMAT;
 }
 
-/* Word processors mix the quotes of one kind. Returns the ASCII quote of that kind; 0 for other characters.
- */
+/* Returns the ASCII equivalent of a quote character, or 0 for other characters. Editors may mix
+ * typographic and ASCII quotes in one pair. */
 static char quote_kind(gunichar c)
 {
     if (c == '"' || (c >= 0x201c && c <= 0x201f) || c == 0xab || c == 0xbb) {
@@ -101,7 +101,8 @@ static int read_quoted(char *text, struct conf_line *line, struct err *err)
     return check_visible(text, true, err);
 }
 
-/* Syntax of other file formats, which would become part of a path or URI. NULL: the value has none. */
+/* Detects syntax from other file formats, which would otherwise become part of a path or URI. Returns a
+ * description of the problem, or NULL. */
 static const char *foreign_syntax(char *value)
 {
     gunichar last = 0;
@@ -199,7 +200,8 @@ static size_t line_ending(const char *at)
     return 0;
 }
 
-/* By the byte order mark, or by the zero bytes of a first character in ASCII. NULL: neither is present. */
+/* Detects UTF-16 or UTF-32 from the byte order mark, or from the zero bytes of an initial ASCII character.
+ * Returns NULL for any other encoding. */
 static const char *wide_encoding(const GString *text)
 {
     const unsigned char *b = (const unsigned char *)text->str;
@@ -219,7 +221,8 @@ static const char *wide_encoding(const GString *text)
     return big ? "UTF-16BE" : NULL;
 }
 
-/* Converts as much as possible. Returns the encoding if the rest is invalid in it, otherwise NULL. */
+/* Converts UTF-16 or UTF-32 text to UTF-8 in place, up to the first invalid character. Returns the name of
+ * the encoding if part of the text was invalid, otherwise NULL. */
 static const char *convert_wide(GString *text)
 {
     const char *from = wide_encoding(text);
@@ -238,8 +241,8 @@ static const char *convert_wide(GString *text)
     return used < all ? from : NULL;
 }
 
-/* `echo >>` on a file in UTF-16 appends ASCII, which converts to characters that a last comment would hide.
- */
+/* Detects ASCII that `echo >>` appended to a UTF-16 file. After conversion, the appended text could be
+ * hidden in a comment on the last line. */
 static bool has_appended_ascii(const GString *text)
 {
     const char *end = text->str + text->len, *zero = memrchr(text->str, '\0', text->len);

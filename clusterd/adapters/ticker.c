@@ -5,7 +5,7 @@
 #define WAIT_MAX_MS 3600000
 
 struct ticker {
-    GSource source; /* first: GLib's functions are given this */
+    GSource source; /* must be first, because GLib passes a pointer to it */
     const struct clock_port *clock;
     uint64_t (*next_ms)(void *ctx);
     void (*tick)(void *ctx);

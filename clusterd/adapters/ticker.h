@@ -1,5 +1,7 @@
-/* ticker.h - a source of GLib's main loop that calls when it is time, for who says before each wait when that
- * is. */
+/*
+ * ticker.h - a GLib main loop source that asks for its next deadline before each wait, and calls a
+ * function at that deadline.
+ */
 #ifndef CLUSTERD_ADAPTERS_TICKER_H
 #define CLUSTERD_ADAPTERS_TICKER_H
 
@@ -7,7 +9,8 @@
 
 struct ticker;
 
-/* next_ms: by the clock (borrowed), when tick is to be called; what is over is now. */
+/* next_ms() returns the time on `clock` (borrowed) at which to call tick(). A time in the past means
+ * immediately. */
 struct ticker *ticker_new(const struct clock_port *clock, uint64_t (*next_ms)(void *ctx),
                           void (*tick)(void *ctx), void *ctx);
 void ticker_free(struct ticker *t);

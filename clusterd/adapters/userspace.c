@@ -1,4 +1,7 @@
-/* userspace.c - what systemd knows of this boot; apart from host.c, for few programs need its library. */
+/*
+ * userspace.c - asks systemd for the number of soft reboots. It is separate from host.c, because few
+ * programs need to link systemd's library.
+ */
 #include "adapters/host.h"
 
 #include <systemd/sd-bus.h>

@@ -20,9 +20,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define RECORD     "watchdog" /* in the run directory */
+#define RECORD     "watchdog" /* the lease file, in the run directory */
 #define TIMEOUT_MS 10000
-#define PETS       5 /* within its time-out */
+#define PETS       5 /* keepalives per timeout period */
 #define SOFTDOG    "Software Watchdog"
 #define CLASS      "/sys/class/watchdog/"
 
@@ -30,15 +30,15 @@ struct watchdog_device {
     int fd, record;
     char path[CONF_TEXT_SIZE], boot[40];
     struct clock_port clock;
-    struct watchdog_info info; /* of a FIFO: what it does */
+    struct watchdog_info info; /* for a FIFO, describes its simulated behavior */
     bool fifo, trusted, retired;
-    uint32_t timeout_ms; /* of the device; reset_ms() is what the host promises */
-    uint32_t wait_ms;    /* what the device is set to now (watchdog_wait_ms()) */
-    bool coarse;         /* it knows only a few times: it stays at the shorter one */
+    uint32_t timeout_ms; /* the device's timeout; the node announces reset_ms() */
+    uint32_t wait_ms;    /* the device's current setting (watchdog_wait_ms()) */
+    bool coarse;         /* supports few timeouts, so stays at half of timeout_ms */
     uint64_t held_ms, span_ms;
     _Atomic uint64_t until_ms;
     atomic_bool ends;
-    atomic_int error; /* of the last petting */
+    atomic_int error; /* errno of the last keepalive */
     pthread_t thread;
 };
 
@@ -52,13 +52,13 @@ static bool is_ipmi(const struct watchdog_device *w)
     return strcmp(identity(w), WATCHDOG_IPMI) == 0;
 }
 
-/* W2: the host is reset at most this long after its lease has expired. */
+/* Returns the longest time between the lease's expiry and the host's reset (W2). */
 static uint32_t reset_ms(const struct watchdog_device *w)
 {
     return w->timeout_ms * watchdog_expiries(identity(w));
 }
 
-/* ---- the lease, for the next daemon ---- */
+/* ---- the lease file, read after a daemon restart ---- */
 
 struct record {
     char boot[40], path[CONF_TEXT_SIZE];
@@ -77,7 +77,8 @@ static bool record_read(int fd, const char *boot, struct record *r)
            strcmp(r->boot, boot) == 0;
 }
 
-/* until_ms 0: nothing is held. One line of one length, so that no half of it can be read. */
+/* Stores the lease; until_ms 0 means that the watchdog is disarmed. The line has a fixed length and is
+ * written in one call, so that a reader never sees a partial record. */
 static void record_write(const struct watchdog_device *w, uint64_t until_ms, uint64_t span_ms)
 {
     char text[512];
@@ -91,9 +92,10 @@ static void record_write(const struct watchdog_device *w, uint64_t until_ms, uin
     }
 }
 
-/* ---- petting ---- */
+/* ---- feeding the watchdog ---- */
 
-/* In whole seconds. What the device makes of it, which may be more; 0: it refuses. */
+/* Sets the device's timeout, in whole seconds. Returns the timeout that the device chose, which may be
+ * longer, or 0 if the device refused. */
 static uint32_t set_wait(const struct watchdog_device *w, uint32_t ms)
 {
     int s = (int)(ms / 1000);
@@ -118,7 +120,8 @@ static void choose_wait(struct watchdog_device *w, uint64_t left_ms)
     w->wait_ms = ms;
 }
 
-/* Not WDIOC_KEEPALIVE: a written byte takes back the 'V' that somebody who held it before may have left. */
+/* Writes a byte instead of using WDIOC_KEEPALIVE, because a write also cancels a magic close ('V') left by
+ * a previous holder. */
 static void pet(struct watchdog_device *w, uint64_t left_ms)
 {
     choose_wait(w, left_ms);
@@ -169,7 +172,8 @@ static void lease(void *ctx, uint64_t until_ms, uint64_t span_ms)
     record_write(w, until_ms, span_ms);
 }
 
-/* At once, while 'V' has to wait for the closing: this daemon may go on for long. */
+/* Uses the ioctl, which takes effect immediately. 'V' takes effect only on close, and the daemon may keep
+ * running for a long time. */
 static bool disarm(const struct watchdog_device *w)
 {
     int off = WDIOS_DISABLECARD;
@@ -219,8 +223,8 @@ static int open_device(struct watchdog_device *w, struct err *err)
     return rc;
 }
 
-/* Where it knows only a few times, the least from half of what is wanted on counts twice
- * (watchdog_wait_ms()). */
+/* Finds a timeout whose half the device supports, as watchdog_wait_ms() needs. The result may be longer
+ * than configured if the device supports only a few values. */
 static int set_timeout(struct watchdog_device *w, struct err *err)
 {
     uint32_t wanted = (w->timeout_ms + 999) / 1000 * 1000, got = 0;
@@ -246,7 +250,7 @@ static int set_timeout(struct watchdog_device *w, struct err *err)
     return 0;
 }
 
-/* The first line of a file in sysfs, without its end; "" if the file cannot be read. */
+/* Returns the first line of a sysfs file without its newline, or "" if the file cannot be read. */
 static const char *read_setting(const char *file, char *out, int size)
 {
     FILE *f = fopen(file, "re");
@@ -261,7 +265,7 @@ static const char *read_setting(const char *file, char *out, int size)
     return out;
 }
 
-/* The first one has a second name, which has no number. */
+/* Returns true if the driver cannot be disarmed. /dev/watchdog is an alias of watchdog0. */
 static bool is_nowayout(const struct watchdog_device *w)
 {
     char path[PATH_MAX], file[PATH_MAX + sizeof CLASS + 16], value[8];
@@ -272,7 +276,8 @@ static bool is_nowayout(const struct watchdog_device *w)
     return value[0] == '1' || value[0] == 'Y';
 }
 
-/* W6: ipmi_watchdog can be told to do nothing when it expires. "": it resets the host or powers it off. */
+/* ipmi_watchdog can be configured to do nothing when it expires (W6). Returns a warning for the log, or ""
+ * if it resets or powers off the host. */
 static const char *ipmi_flaw(void)
 {
     char action[32];
@@ -284,7 +289,8 @@ static const char *ipmi_flaw(void)
                : "; the ipmi_watchdog module is not loaded with action=reset, power_cycle or power_off (W6)";
 }
 
-/* W4: it stands still together with the host, which goes on later and knows nothing of it. */
+/* Returns true if this host is itself a VM. Pausing such a host also pauses its watchdog, and the host
+ * later resumes without noticing (W4). */
 static bool is_virtual(void)
 {
     FILE *f = fopen("/proc/cpuinfo", "re");
@@ -361,7 +367,7 @@ struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot,
     w->record = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     held = record_read(w->record, boot, &old) && old.until_ms != 0;
     w->retired = held && strcmp(old.path, conf->watchdog) != 0;
-    w->timeout_ms = held                        ? old.timeout_ms /* W3: it was a part of the promise */
+    w->timeout_ms = held                        ? old.timeout_ms /* keep the announced timeout (W3) */
                     : conf->watchdog_timeout_ms ? conf->watchdog_timeout_ms
                                                 : TIMEOUT_MS;
     w->held_ms = held ? old.until_ms : 0;
@@ -380,7 +386,7 @@ struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot,
     } else if (begin(w, conf, err) == 0) {
         return w;
     }
-    atomic_store(&w->ends, true); /* there is no thread */
+    atomic_store(&w->ends, true); /* no thread is running, so none is joined */
     watchdog_close(w);
     return NULL;
 }

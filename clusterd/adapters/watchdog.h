@@ -1,10 +1,12 @@
 /*
- * watchdog.h - the host's watchdog: held and petted by clusterd itself (W6), in a thread of its own, for a
- * disk that hangs may hold up all the rest. It knows nothing but until when it may (W1).
+ * watchdog.h - holds and feeds the host's watchdog device (W6). A separate thread feeds the device,
+ * because a hung disk may block the main loop. The thread knows only when its lease expires (W1).
  *
- * The lease stands in a file of the run directory, too: a daemon that begins within it goes on, and one that
- * begins later leaves the device alone, since to open it is to pet it. A FIFO serves as a device where there
- * is none: each byte pets it, ',' for half of its time, and 'V' disarms it.
+ * The lease is also stored in a file in the run directory. A daemon that restarts within the lease
+ * continues feeding. A daemon that starts later does not open the device, because opening also feeds it.
+ *
+ * A FIFO can stand in for a device: each byte feeds it, ',' feeds it for half the timeout, and 'V' disarms
+ * it.
  */
 #ifndef CLUSTERD_ADAPTERS_WATCHDOG_H
 #define CLUSTERD_ADAPTERS_WATCHDOG_H
@@ -14,19 +16,21 @@
 
 struct watchdog_device;
 
-/* What the device is set to while its lease lasts so much longer. The kernel pets a watchdog once more when
- * its holder ends, even by a crash, and so perhaps after its lease: in the last of it half the time has to
- * do, or that petting would put off the reset beyond what was promised (W1). */
+/* Returns the timeout to set on the device when the lease has left_ms remaining. The kernel feeds a
+ * watchdog once more when its holder exits or crashes, possibly after the lease has expired. Near the end
+ * of the lease the timeout is therefore halved, so that the reset still happens within the announced time
+ * (W1). */
 static inline uint32_t watchdog_wait_ms(uint32_t timeout_ms, uint64_t left_ms)
 {
     return left_ms >= timeout_ms ? timeout_ms : timeout_ms / 2;
 }
 
-/* NULL: there is none (err->rc 0), or it cannot be used, and err says why. boot: this host's. */
+/* Returns NULL if the host has no watchdog (err->rc is 0) or the device is unusable (err says why). `boot`
+ * is this host's boot ID. */
 struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot, struct err *err);
-/* Fills the port; leaves it as it is when w is NULL. */
+/* Fills in the port. Leaves the port unchanged if w is NULL. */
 void watchdog_port(struct watchdog_device *w, struct watchdog_port *out);
-/* It is petted no more. Unless it was released, it resets the host if no other daemon begins in time. */
+/* Stops feeding the watchdog. Unless it was released, it resets the host if no new daemon starts in time. */
 void watchdog_close(struct watchdog_device *w);
 
 #endif

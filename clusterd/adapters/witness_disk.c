@@ -14,15 +14,15 @@
 
 struct witness_disk {
     struct witness_disk_config cfg;
-    int talk; /* with the process; -1: there is none */
+    int talk; /* socket to the helper; -1 if there is none */
     guint source;
-    uint8_t *data; /* that both have */
-    bool open;     /* it has said so */
+    uint8_t *data; /* memory shared with the helper */
+    bool open;     /* the helper has opened the disk */
 };
 
-/* ---- the process ---- */
+/* ---- the helper process ---- */
 
-/* Whoever was given up ends some time, and is to be buried. */
+/* Reaps the helper, which may exit long after the disk was closed. */
 static gboolean on_end(gint pidfd, GIOCondition cond, gpointer pid)
 {
     (void)cond;
@@ -33,7 +33,7 @@ static gboolean on_end(gint pidfd, GIOCondition cond, gpointer pid)
     return G_SOURCE_REMOVE;
 }
 
-/* 0 or an errno. */
+/* Returns 0 or an errno value. */
 static int start(const char *program, const char *path, bool device, int talk, int memory)
 {
     const char *const argv[] = {program, WITNESS_TALK, device ? "device" : "file", path, NULL};
@@ -56,7 +56,7 @@ static void disk_close(void *ctx)
         (void)g_source_remove(d->source);
     }
     if (d->talk >= 0) {
-        (void)close(d->talk); /* it ends, once it does not hang */
+        (void)close(d->talk); /* the helper exits when its I/O returns */
     }
     if (d->data) {
         (void)munmap(d->data, WITNESS_PIECE);

@@ -1,11 +1,11 @@
 /*
- * witness_disk.h - the disk of the witness (A12), read and written by a process of its own.
+ * witness_disk.h - reads and writes the witness disk (A12) through a helper process.
  *
- * A disk whose server or path is gone may hang whoever touches it, for hours, and no signal ends that. A
- * thread that hangs so keeps its daemon's process, and with it the lock that the next daemon of this host
- * waits for. A process hangs alone: it has no descriptor of the daemon's, and when the daemon is gone or has
- * given it up it ends by itself as soon as it can. Until then nobody else of this host can open that disk: a
- * write that comes late would destroy what was written since.
+ * I/O to an unreachable disk can block uninterruptibly for hours. A blocked thread would keep the daemon's
+ * process alive, and with it the lock that the next daemon needs. The helper process shares none of the
+ * daemon's other descriptors, and exits as soon as it can once the daemon has closed it or exited. Until
+ * then, no other helper on this host can open the disk, because a delayed write could overwrite newer
+ * data.
  */
 #ifndef CLUSTERD_ADAPTERS_WITNESS_DISK_H
 #define CLUSTERD_ADAPTERS_WITNESS_DISK_H
@@ -15,8 +15,8 @@
 struct witness_disk;
 
 struct witness_disk_config {
-    const char *program; /* borrowed; clusterd/witness.c */
-    /* As shell_witness_opened() and shell_witness_done(). */
+    const char *program; /* borrowed; the helper's path (clusterd/witness.c) */
+    /* Called like shell_witness_opened() and shell_witness_done(). */
     void (*opened)(void *ctx, uint64_t size, const struct err *err);
     void (*done)(void *ctx, const uint8_t *data, const struct err *err);
     void *ctx;
@@ -27,18 +27,18 @@ void witness_disk_free(struct witness_disk *d);
 void witness_disk_port(struct witness_disk *d, struct witness_port *port);
 
 /*
- * What the two say to each other, a packet each, on the process's standard input. It is called with
- * WITNESS_TALK, "device" or "file", and the path, and begins with a reply to that. What is read and written
- * stands in its standard output: WITNESS_PIECE bytes of memory that both have.
+ * The helper's protocol. Its arguments are WITNESS_TALK, "device" or "file", and the path. Its standard
+ * input is a socket with one packet per request or reply; the first reply is the result of opening the
+ * disk. Its standard output is WITNESS_PIECE bytes of shared memory that hold the data.
  */
-#define WITNESS_TALK "1" /* of another version's program nothing is understood */
+#define WITNESS_TALK "1" /* the protocol version, which must match exactly */
 struct witness_ask {
     uint64_t offset;
     uint32_t len;
-    uint32_t write; /* else it is read */
+    uint32_t write; /* 0 for a read */
 };
 struct witness_reply {
-    uint64_t size; /* of the disk */
+    uint64_t size; /* the disk's size in bytes */
     struct err err;
 };
 

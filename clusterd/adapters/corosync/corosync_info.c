@@ -1,4 +1,4 @@
-/* corosync_info.c - what corosync's configuration says, and what clusterd cannot be safe with. */
+/* corosync_info.c - reads corosync's configuration, and rejects settings that are unsafe for clusterd. */
 #include "adapters/corosync/corosync.h"
 
 #include "adapters/corosync/device_section.h"
@@ -34,8 +34,8 @@ static bool name_is_plain(const char *s)
            s[strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-")] == '\0';
 }
 
-/* A11: corosync-qnetd may decide between two halves. The algorithm that gives its vote, or several, to
- * whoever is left would make a quorum of any minority. Source: corosync-qdevice(8). */
+/* Accepts corosync-qnetd only as a tie-breaker between two halves: ffsplit with one vote (A11). The lms
+ * algorithm, or several votes, could give quorum to any minority. Source: corosync-qdevice(8). */
 static int read_arbiter(cmap_handle_t h, struct corosync_info *out, struct err *err)
 {
     char algorithm[64] = "ffsplit";
@@ -62,7 +62,7 @@ static int read_arbiter(cmap_handle_t h, struct corosync_info *out, struct err *
     return RC_REFUSED;
 }
 
-/* A1, A11: these make quorum out of nothing, or of votes that remember nothing. */
+/* Rejects settings that give quorum without a majority, and unsupported quorum devices (A1, A11). */
 static int refuse_settings(cmap_handle_t h, struct corosync_info *out, struct err *err)
 {
     static const char *const keys[] = {"quorum.last_man_standing", "quorum.auto_tie_breaker",
@@ -162,10 +162,10 @@ static int read_nodes(cmap_handle_t h, struct corosync_info *out, struct err *er
 }
 
 /*
- * A10: a first creation rests on corosync's quorum alone, which by itself is the majority of its node list.
- * With fewer votes to expect, both halves of the nodes have it, and each could create a cluster. wait_for_all
- * holds at each loss of quorum, not only when all begin. Source: votequorum_readconfig() and are_we_quorate()
- * of corosync.
+ * Sets out->odd_quorum if corosync's quorum is not simply a majority of its node list. Cluster creation
+ * relies on corosync's quorum alone (A10): with a lower expected_votes, both halves could have quorum and
+ * each create a cluster. wait_for_all applies after every loss of quorum, not only at startup. Source:
+ * votequorum_readconfig() and are_we_quorate() in corosync.
  */
 static void read_votes(cmap_handle_t h, struct corosync_info *out)
 {
@@ -187,7 +187,7 @@ static void read_votes(cmap_handle_t h, struct corosync_info *out)
     }
 }
 
-/* ring0_addr to ring7_addr, as far as they are there. Source: corosync.conf(5). */
+/* Joins the node's ring0_addr to ring7_addr, where set, with commas. Source: corosync.conf(5). */
 static void read_address(cmap_handle_t h, unsigned position, char out[ADDRESS_SIZE])
 {
     char key[CMAP_KEYNAME_MAXLEN + 1], one[ADDRESS_SIZE];
@@ -227,8 +227,8 @@ static int read_self(cmap_handle_t h, struct corosync_info *out, struct err *err
     return 0;
 }
 
-/* Debian starts corosync as soon as it is installed, with a sample that has this host alone, at an address
- * where no other reaches it. A cluster begun there would be one that nobody wants. */
+/* Debian starts corosync on installation, with a sample configuration that lists only this host at a
+ * loopback address. clusterd must not create a cluster from that configuration. */
 static int refuse_sample(const struct corosync_info *info, struct err *err)
 {
     if (strncmp(info->address, "127.", 4) != 0 && strcmp(info->address, "::1") != 0 &&
@@ -277,7 +277,7 @@ int corosync_read_info(struct corosync_info *out, struct err *err)
     return rc;
 }
 
-/* Domains do not matter to it. */
+/* Compares two host names, ignoring their domains. */
 static bool same_host(const char *a, const char *b)
 {
     size_t len = strcspn(a, ".");

@@ -5,19 +5,19 @@
 
 #include <string.h>
 
-/* timeout: for how long the vote outlives a clusterd that dies, say for its restart. sync_timeout: for how
- * long corosync waits for its word after a change of the ring; clusterd gives it at once. */
+/* timeout: how long the vote stays valid after clusterd exits, for example during a restart. sync_timeout:
+ * how long corosync waits for the device's vote after a membership change; clusterd votes immediately. */
 #define OURS                                                                                                 \
     "  device {\n    model: " QUORUM_DEVICE "\n    votes: 1\n    timeout: 5000\n    sync_timeout: 1000\n  "  \
     "}\n"
 
-/* Where we are while the lines go by. */
+/* The parser's state between lines. */
 struct edit {
     struct buf *out;
-    struct buf block;   /* a device, until its end tells whose it is */
-    bool wanted, found; /* our device; the section `quorum` */
+    struct buf block;   /* the current device section, buffered until its owner is known */
+    bool wanted, found; /* our device is wanted; the `quorum` section was found */
     bool in_quorum, in_device;
-    bool ours, there, other; /* the device at hand is ours; it stays; there is another one */
+    bool ours, there, other; /* current device is ours; ours exists; another device exists */
 };
 
 static void end_of_device(struct edit *e)

@@ -1,9 +1,9 @@
 /*
- * device_section.h - the section `device` of corosync.conf's section `quorum`, as text: by it corosync counts
- * the disk witness (A12). All else in the file stays as it is. Source: corosync.conf(5).
+ * device_section.h - edits the `quorum { device { } }` section of corosync.conf, which makes corosync
+ * count the disk witness (A12). The rest of the file is unchanged. Source: corosync.conf(5).
  *
- * corosync takes it in and out at a reload, without a restart. With an even number of nodes it needs the same
- * number of votes with it as without it, so it does no harm that some nodes have it a little earlier.
+ * corosync adds or removes the device at a reload, without a restart. With an even number of nodes, quorum
+ * needs the same number of votes with or without the device, so the nodes need not reload simultaneously.
  */
 #ifndef CLUSTERD_ADAPTERS_DEVICE_SECTION_H
 #define CLUSTERD_ADAPTERS_DEVICE_SECTION_H
@@ -11,12 +11,12 @@
 #include "common/buf.h"
 #include "common/err.h"
 
-#define QUORUM_DEVICE "clusterd" /* its model, and the name that clusterd votes by */
+#define QUORUM_DEVICE "clusterd" /* the device's model, and the name it registers under */
 
 /*
- * Appends the file's text with our device, or without it. One that is there keeps its lines. RC_BAD_INPUT:
- * the braces do not match, or there is no section `quorum` to have it; RC_REFUSED: it has another device;
- * RC_NO_MEMORY.
+ * Appends `text` to `out`, with clusterd's device section added (`wanted`) or removed. An existing section
+ * of clusterd's is kept unchanged. Returns RC_BAD_INPUT if the braces are unbalanced or the `quorum`
+ * section is missing, RC_REFUSED if another device is configured, or RC_NO_MEMORY.
  */
 int device_section_edit(const char *text, bool wanted, struct buf *out, struct err *err);
 

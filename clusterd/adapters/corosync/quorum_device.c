@@ -10,23 +10,23 @@
 #include <unistd.h>
 
 #define POLL_MS   300  /* well below the device's timeout in corosync.conf */
-#define RETRY_MS  1000 /* corosync is not there, or has not read its file yet */
-#define FINISH_MS 300  /* at the end corosync is not waited for any longer */
+#define RETRY_MS  1000 /* while corosync is down or has not reloaded its configuration */
+#define FINISH_MS 300  /* maximum wait for corosync at shutdown */
 
 struct quorum_device {
-    GMutex lock; /* of the next ones */
+    GMutex lock; /* protects `there` through `refusal` */
     GCond over;
     bool there, vote, ends, ended;
     gint64 told_us;
-    cs_error_t refusal; /* corosync's last one; CS_OK: it counts the device */
-    int wake;           /* an eventfd: something was told */
-    GThread *thread;    /* NULL: there was no witness yet */
-    /* the thread's own */
+    cs_error_t refusal; /* corosync's last error; CS_OK if it accepts the device */
+    int wake;           /* an eventfd that wakes the thread */
+    GThread *thread;    /* NULL until a witness exists */
+    /* Used only by the thread. */
     votequorum_handle_t h;
     bool connected, registered, ring_known;
     votequorum_ring_id_t ring;
-    /* the daemon's */
-    cs_error_t logged; /* this refusal */
+    /* Used only by the main loop. */
+    cs_error_t logged; /* the refusal that was last logged */
 };
 
 /* ---- the thread ---- */
@@ -56,16 +56,16 @@ static void drop(struct quorum_device *d)
     d->connected = d->registered = d->ring_known = false;
 }
 
-/* What corosync has answered. True where the connection can go on. */
+/* Records corosync's result code. Returns true if the connection is still usable. */
 static bool goes_on(struct quorum_device *d, cs_error_t code)
 {
     if (code == CS_ERR_TRY_AGAIN || code == CS_ERR_MESSAGE_ERROR) {
-        return true; /* a newer ring, of which the next callback tells */
+        return true; /* the ring has changed; a callback will follow */
     }
     g_mutex_lock(&d->lock);
     d->refusal = code;
     g_mutex_unlock(&d->lock);
-    /* CS_ERR_ACCESS: it has not read yet that there is a device. */
+    /* CS_ERR_ACCESS means that corosync has not yet loaded the device section. */
     return code == CS_OK || code == CS_ERR_ACCESS || code == CS_ERR_NOT_EXIST || code == CS_ERR_EXIST ||
            code == CS_ERR_INVALID_PARAM;
 }
@@ -118,7 +118,7 @@ static bool take_part(struct quorum_device *d, bool vote)
     cs_error_t code;
 
     if (!d->connected && !connect_to_corosync(d)) {
-        return true; /* it is tried again */
+        return true; /* retried after RETRY_MS */
     }
     code = votequorum_dispatch(d->h, CS_DISPATCH_ALL);
     if (code != CS_OK && code != CS_ERR_TRY_AGAIN) {
@@ -142,7 +142,7 @@ static void leave(struct quorum_device *d)
     drop(d);
 }
 
-/* Until something is told, corosync says something, or it is time. */
+/* Blocks until the main loop wakes the thread, corosync sends a message, or the poll interval expires. */
 static void wait_for_news(struct quorum_device *d, bool there)
 {
     struct pollfd fd[2] = {{.fd = d->wake, .events = POLLIN}, {.fd = -1, .events = POLLIN}};
@@ -177,7 +177,7 @@ static gpointer serve(gpointer ctx)
     return NULL;
 }
 
-/* ---- the daemon's side ---- */
+/* ---- called from the main loop ---- */
 
 struct quorum_device *quorum_device_new(void)
 {
@@ -189,7 +189,7 @@ struct quorum_device *quorum_device_new(void)
     return d;
 }
 
-/* Here, for the log is written by one thread only. */
+/* Called from the main loop, because only that thread may write the log. */
 static void log_refusal(struct quorum_device *d, cs_error_t refusal)
 {
     if (refusal != d->logged && refusal != CS_OK) {
@@ -216,7 +216,7 @@ void quorum_device_tell(struct quorum_device *d, bool there, bool vote)
         log_refusal(d, refusal);
     }
     if (there && d->thread == NULL) {
-        d->thread = g_thread_try_new("quorum device", serve, d, NULL); /* NULL: tried again the next time */
+        d->thread = g_thread_try_new("quorum device", serve, d, NULL); /* retried if NULL */
     } else if (news) {
         (void)eventfd_write(d->wake, 1);
     }
@@ -243,8 +243,8 @@ void quorum_device_free(struct quorum_device *d)
         return;
     }
     if (d->thread != NULL && !end_thread(d)) {
-        g_thread_unref(d->thread); /* corosync hangs: the thread ends with this process, … */
-        return;                    /* … and what it uses stays */
+        g_thread_unref(d->thread); /* corosync hangs: the thread exits with the process */
+        return;                    /* do not free data that the thread still uses */
     }
     if (d->thread != NULL) {
         (void)g_thread_join(d->thread);

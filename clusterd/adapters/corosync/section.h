@@ -1,6 +1,6 @@
 /*
- * section.h - the lines of corosync.conf: `word {`, `word: value`, `}`, each on its own, and comments.
- * Source: corosync.conf(5), coroparse.c. A line ends behind its newline, at `end`.
+ * section.h - parses the lines of corosync.conf: `word {`, `word: value`, `}` and comments. In all
+ * functions, `end` points just past the line's newline. Source: corosync.conf(5), coroparse.c.
  */
 #ifndef CLUSTERD_ADAPTERS_SECTION_H
 #define CLUSTERD_ADAPTERS_SECTION_H
@@ -11,19 +11,19 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The end of the line that begins there, in a text that ends with '\0'. */
+/* Returns a pointer just past the line's newline, or to the text's terminating NUL. */
 const char *section_line_end(const char *line);
-/* Nothing, or a comment. */
+/* Returns true for a comment or a blank line. */
 bool section_is_comment(const char *line, const char *end);
-/* It begins the section `word`; NULL: any. */
+/* Returns true if the line opens the section `word`, or any section if `word` is NULL. */
 bool section_opens(const char *line, const char *end, const char *word);
 bool section_closes(const char *line, const char *end);
-/* The value of "key: value", without its blanks; false: it is another line. */
+/* Copies the value of a "key: value" line, without surrounding blanks. Returns false for any other line. */
 bool section_value(const char *line, const char *end, const char *key, char *out, size_t size);
 
-/* Takes one line, its newline included; `depth` counts the braces that are open before it. */
+/* Handles one line, including its newline. `depth` is the number of open braces before the line. */
 typedef void section_line_fn(void *edit, const char *line, const char *end, unsigned depth);
-/* Hands each line of the text to `edit_line`, which writes to `out`. Refuses braces that do not match. */
+/* Passes each line of the text to `edit_line`, which writes to `out`. Fails if the braces are unbalanced. */
 int section_edit(const char *text, section_line_fn *edit_line, void *edit, const struct buf *out,
                  struct err *err);
 

@@ -14,7 +14,7 @@
 
 #define LIBVIRT_NETWORKS "/run/libvirt/network"
 
-/* The address of an interface as text, when it is in the subnet. */
+/* Returns true if the address is in the subnet, and then formats it in `text`. */
 static bool is_in(const struct subnet *net, const struct sockaddr *sa, char text[SUBNET_ADDRESS])
 {
     bool six = sa != NULL && sa->sa_family == AF_INET6;
@@ -30,8 +30,9 @@ static bool is_in(const struct subnet *net, const struct sockaddr *sa, char text
                      SUBNET_ADDRESS) != NULL;
 }
 
-/* Of several one whose link is up, of those the one that was known, else the first: what is added for a
- * service that moves between hosts stands behind. */
+/* Finds this host's address in the subnet. If there are several, prefers one whose link is up, then the
+ * address passed in, then the first. Addresses added for a floating service come later in the kernel's
+ * list. */
 static bool find(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bool *up)
 {
     const unsigned carries = IFF_UP | IFF_RUNNING;
@@ -63,7 +64,8 @@ static bool find(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bo
     return true;
 }
 
-/* A network of libvirt's that is on has a file there, so nobody has to ask a daemon that may hang. */
+/* Returns true if the bridge exists or the libvirt network is active. An active network has a status file,
+ * which avoids a call to libvirtd that might hang. */
 static bool has(void *ctx, const char *name)
 {
     const char *what = strchr(name, ':');
@@ -80,7 +82,7 @@ static bool has(void *ctx, const char *name)
     return access(path, F_OK) == 0;
 }
 
-/* The bridge of a libvirt network, from the status file that libvirt has written. False: it has none. */
+/* Reads the bridge of a libvirt network from its status file. Returns false if the network has no bridge. */
 static bool find_bridge(const char *network, char bridge[IF_NAMESIZE])
 {
     char line[sizeof LIBVIRT_NETWORKS + 300];

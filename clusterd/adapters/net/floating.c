@@ -19,9 +19,9 @@ struct floating {
 
     GMutex lock; /* for the following members */
     GCond changed;
-    char wanted[SUBNET_ADDRESS]; /* empty: none */
+    char wanted[SUBNET_ADDRESS]; /* empty if no address is wanted */
     bool requested, stopping;
-    enum address_state state; /* of `wanted` */
+    enum address_state state; /* the state of the `wanted` address */
     struct err err;
 
     /* Only the thread uses these. */
@@ -34,7 +34,7 @@ static bool is_floating(const struct host_address *a, const char *address)
     return a->floating && strcmp(a->address, address) == 0;
 }
 
-/* If this fails, the address expires. */
+/* Removes the held address. If that fails, the address expires at the end of its lifetime. */
 static void drop(struct floating *f)
 {
     struct host_address *list = NULL;
@@ -99,7 +99,7 @@ static int assign(struct floating *f, const char *address, struct err *err)
         return err->rc;
     }
     if (!assigned) {
-        drop(f); /* from another interface */
+        drop(f); /* the address may still be on another interface */
         if (neighbors_probe(&link, address, err) != 0) {
             return err->rc;
         }
@@ -123,7 +123,7 @@ static int assign(struct floating *f, const char *address, struct err *err)
     return 0;
 }
 
-/* Waits for a request, and copies its address. False: the daemon is stopping. */
+/* Waits for a request, and copies its address. Returns false if the daemon is stopping. */
 static bool next_request(struct floating *f, char address[SUBNET_ADDRESS])
 {
     bool stopping;

@@ -121,7 +121,7 @@ static bool channel_send(const struct channel *c, bool announce)
     return c->six ? send_discovery(c, announce) : send_arp(c, announce);
 }
 
-/* Reads one packet. True if its sender has the address. */
+/* Reads one packet. Returns true if its sender uses the probed address. */
 static bool read_claim(const struct channel *c, struct ether_addr *owner)
 {
     union {

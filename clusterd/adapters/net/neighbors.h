@@ -16,7 +16,7 @@ struct link {
     struct ether_addr mac;
 };
 
-/* These return 0, or err says what failed. */
+/* Each function returns 0 on success, or an error code with details in err. */
 
 /* Fails unless the interface is Ethernet and has a carrier. */
 int neighbors_link(unsigned index, struct link *out, struct err *err);

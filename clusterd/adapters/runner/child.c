@@ -54,7 +54,7 @@ int child_start(const struct child_spec *s, struct child *c)
     int rc = spawn(s, &c->pid);
 
     if (rc == 0 && (c->pidfd = (int)syscall(SYS_pidfd_open, c->pid, 0)) < 0) {
-        rc = errno; /* nobody would see its end */
+        rc = errno; /* without a pidfd, the child's exit would go unnoticed */
         (void)kill(-c->pid, SIGKILL);
         (void)waitpid(c->pid, NULL, 0);
     }

@@ -1,6 +1,6 @@
 /*
- * child.h - how a child process is started: it leads a process group, has default signals, and of our
- * descriptors only those that it is given.
+ * child.h - starts a child process in its own process group, with default signal handling and only the
+ * given file descriptors.
  */
 #ifndef CLUSTERD_ADAPTERS_CHILD_H
 #define CLUSTERD_ADAPTERS_CHILD_H
@@ -12,15 +12,15 @@
 struct child_spec {
     const char *path;
     const char *const *argv, *const *env;
-    int fd[CHILD_FDS]; /* what it gets as 0 to 3; -1: /dev/null, or for 3 none */
+    int fd[CHILD_FDS]; /* the child's fds 0 to 3; -1 means /dev/null, or closed for fd 3 */
 };
 
 struct child {
     pid_t pid;
-    int pidfd; /* readable once it has ended; the caller's */
+    int pidfd; /* readable after the child exits; the caller closes it */
 };
 
-/* 0 or an errno. */
+/* Returns 0 or an errno value. */
 int child_start(const struct child_spec *s, struct child *c);
 
 #endif

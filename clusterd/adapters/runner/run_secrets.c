@@ -3,8 +3,8 @@
 #include <glib.h>
 #include <string.h>
 
-/* The parameters that clusterd adds describe the event or the job. Only a program's recipient can be a
- * secret among them, such as the URL of a webhook. */
+/* Returns true for a parameter that clusterd adds to describe the event or job, which is not a secret. The
+ * exception is an alert program's recipient, which may be a secret such as a webhook URL. */
 static bool is_added(const struct run_spec *spec, const char *key)
 {
     if (strcmp(key, "CLUSTERD_RECIPIENT") == 0 && spec->program != NULL) {

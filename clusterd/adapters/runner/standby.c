@@ -9,7 +9,7 @@ struct standby {
 
 struct waiter {
     struct standby *sb;
-    char *path; /* of the agent */
+    char *path; /* the fence agent's path */
     struct program *p;
     guint deadline;
     bool ending;
@@ -83,7 +83,8 @@ static unsigned count_of(const struct standby *sb, const char *path)
     return n;
 }
 
-/* Where it cannot be started now, its fence starts one as ever, and says why that fails. */
+/* Starts one waiting agent. A failure is not reported, because the fence job then starts the agent itself
+ * and reports the error. */
 static bool start(struct standby *sb, const char *path)
 {
     struct waiter *w = g_new0(struct waiter, 1);

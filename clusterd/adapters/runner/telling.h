@@ -1,4 +1,4 @@
-/* telling.h - how an alert's program is told of something: in its environment, and as JSON. */
+/* telling.h - passes an alert's parameters to the alert program, as environment variables and as JSON. */
 #ifndef CLUSTERD_ADAPTERS_TELLING_H
 #define CLUSTERD_ADAPTERS_TELLING_H
 
@@ -6,10 +6,10 @@
 
 #include <glib.h>
 
-/* Adds the parameters to env, as they are: no shell ever reads them. */
+/* Adds the parameters to env without escaping, because no shell interprets them. */
 void telling_env(const struct run_spec *spec, GPtrArray *env);
-/* One object of texts in one line: of CLUSTERD_NODE=x comes "node": "x", and null of an empty one. Owned by
- * the caller. */
+/* Returns the CLUSTERD_ parameters as a one-line JSON object: CLUSTERD_NODE=x becomes "node": "x", and an
+ * empty value becomes null. The caller frees the result. */
 char *telling_json(const struct run_spec *spec);
 
 #endif

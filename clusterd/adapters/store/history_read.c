@@ -1,4 +1,4 @@
-/* history_read.c - what the audit trail is asked for. */
+/* history_read.c - queries the audit trail. */
 #include "adapters/store/history.h"
 
 #include "common/rc.h"
@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HISTORY_SKEW_MS 3600000 /* rows are in the journal's order, their times by several nodes' clocks */
+#define HISTORY_SKEW_MS 3600000 /* rows are in journal order, but timed by different nodes' clocks */
 
 /*
- * The few rows that tell how losses went (cli/recoveries/recoveries.c reads them) are listed in `told`, in
- * memory: from the opening on as they are entered, and older ones piece by piece when somebody asks for them.
- * `listed` has the id behind which the list is complete.
+ * Matches the few rows that describe a recovery (read by cli/recoveries/recoveries.c). The in-memory table
+ * `told` indexes these rows: new rows as they are inserted, and older rows in batches on demand. The index
+ * is complete for all row IDs above the one in table `listed`.
  */
 #define TELLS(row)                                                                                           \
     "(" row "kind IN ('node-lost', 'node-fence', 'node-up', 'node-confirmed-down', 'vm-ended', 'vm-stop',"   \
@@ -37,7 +37,7 @@ int history_list(struct history *h)
     return db_exec(&h->db, sql);
 }
 
-/* Some more of the older ones: the search takes some milliseconds. */
+/* Indexes the next batch of older recovery rows. One batch takes a few milliseconds. */
 static int list_older(struct history *h, int64_t listed)
 {
     char sql[1024];
@@ -71,8 +71,9 @@ static void read_row(sqlite3_stmt *stmt, struct history_row *row)
     copy_text(stmt, 8, row->why, sizeof row->why);
 }
 
-/* The newest first, or with `after_index` the oldest of those behind it. Conditions are added only where
- * asked for, so that an index serves: no read may go through rows that it does not show. */
+/* Prepares a query that returns the newest rows first, or with `after_index` the rows after that entry,
+ * oldest first. Only the requested conditions are added, so that SQLite can use an index and never scans
+ * rows that it does not return. */
 static int prepare_read(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt)
 {
     char sql[512];
@@ -97,8 +98,8 @@ static int prepare_read(struct history *h, const struct history_filter *f, sqlit
     return code;
 }
 
-/* The rows that tell of recoveries, the newest first, as far as they are listed. *from: the id behind which
- * they end. */
+/* Prepares a query for the recovery rows indexed so far, newest first. The query covers the row IDs above
+ * *from. */
 static int prepare_told(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt, int64_t *from)
 {
     char sql[512] = "SELECT max(id) FROM history";
@@ -128,7 +129,8 @@ static int prepare_told(struct history *h, const struct history_filter *f, sqlit
     return sqlite3_prepare_v2(h->db.h, sql, -1, stmt, NULL);
 }
 
-/* Where those up to that id go on; 0: there are none. */
+/* Sets *index to the `before_index` value that continues with the rows up to `id`, or to 0 if there are no
+ * such rows. */
 static int older_than(struct history *h, int64_t id, uint64_t *index)
 {
     char sql[256];
@@ -149,8 +151,8 @@ struct page {
     struct history_row *row;
     size_t n, cap;
     unsigned looks;
-    uint64_t last; /* index of the row that was looked at last */
-    bool more;     /* there may be others behind it */
+    uint64_t last; /* journal index of the last row examined */
+    bool more;     /* more rows may follow */
 };
 
 static bool has_text(sqlite3_stmt *stmt, const char *text)
@@ -165,7 +167,8 @@ static bool has_text(sqlite3_stmt *stmt, const char *text)
     return false;
 }
 
-/* SQLITE_DONE when there are no more that are asked for. */
+/* Examines the next row, and adds it to the page if it matches. Returns SQLITE_DONE at the end of the
+ * page. */
 static int read_next(sqlite3_stmt *stmt, const struct history_filter *f, struct page *p)
 {
     int code;
@@ -206,7 +209,7 @@ int history_read(struct history *h, const struct history_filter *f,
     int64_t from = 0;
     int rc = history_flush(h, err), code;
 
-    if (rc == RC_CORRUPT) { /* else what is there can be read: a full disk, say */
+    if (rc == RC_CORRUPT) { /* after other errors, such as a full disk, stored rows are still readable */
         return rc;
     }
     code = f->recoveries ? prepare_told(h, f, &stmt, &from) : prepare_read(h, f, &stmt);
