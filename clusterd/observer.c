@@ -55,7 +55,7 @@ static gboolean on_timer(gpointer ctx)
         log_notice("resuming VM management (leaving observer mode): the waiting period after clusterd's "
                    "repeated crashes has expired");
     }
-    o->over(o->ctx); /* which may let it observe anew */
+    o->over(o->ctx); /* may enter observer mode again */
     return G_SOURCE_REMOVE;
 }
 
@@ -104,6 +104,7 @@ void observer_wait_for_disk(struct observer *o, const struct err *unread)
 void observer_fini(struct observer *o)
 {
     if (o->crashes_path[0]) {
-        crashes_end(o->crashes_path, o->timer != 0); /* stopped while it observes: somebody has seen to it */
+        crashes_end(o->crashes_path,
+                    o->timer != 0); /* a stop in observer mode implies that an operator has intervened */
     }
 }

@@ -1,7 +1,7 @@
 /*
- * observer.h - a daemon that only observes (A15): neither a crash loop nor a disk that cannot be read may get
- * its host fenced, and its VMs with it. It has no journal and no vote, decides nothing and starts nothing,
- * and says each second that it is there.
+ * observer.h - observer mode (A15), which keeps a host from being fenced when its daemon crashes
+ * repeatedly or cannot read the journal. An observer has no journal and no vote, makes no decisions and
+ * runs no jobs. It announces every second that it is alive.
  */
 #ifndef CLUSTERD_OBSERVER_H
 #define CLUSTERD_OBSERVER_H
@@ -15,26 +15,27 @@
 
 struct observer {
     const struct ports *ports; /* borrowed */
-    void (*over)(void *ctx);   /* the daemon may take part */
+    void (*over)(void *ctx);   /* called when observer mode ends */
     void *ctx;
     struct crashes crashes;
     char crashes_path[PATH_MAX];
-    struct err unread; /* why the journal could not be read; rc 0: it observes for its crashes */
-    uint32_t self;     /* this node, … */
-    uint64_t session;  /* … and this start */
+    struct err unread; /* why the journal is unreadable; rc 0 if crashes caused observer mode */
+    uint32_t self;     /* this node's ID */
+    uint64_t session;  /* this daemon process's random ID */
     uint64_t until_ms;
-    guint timer; /* 0: it does not observe */
+    guint timer; /* 0 outside observer mode */
 };
 
-/* Counts this start; the first fields are set. True: it crashed too often lately, and observes. */
+/* Records this daemon start; `ports`, `over` and `ctx` must already be set. Returns true if the daemon
+ * enters observer mode because of recent crashes. */
 bool observer_init(struct observer *o, const struct conf *conf, const char *boot);
-/* A message of the group: while the coordinator counts on this host, its watchdog is petted (W1). */
+/* Handles a cluster message. The coordinator's reply to a heartbeat extends the watchdog's lease (W1). */
 void observer_message(struct observer *o, const void *data, size_t len);
-/* The journal could not be read: it observes for a while before it tries again. */
+/* Enters observer mode because the journal is unreadable, until it is time to retry. */
 void observer_wait_for_disk(struct observer *o, const struct err *unread);
-/* Why it does nothing else, for clients. */
+/* Sets err to the reason for observer mode, as reported to clients. */
 void observer_why(const struct observer *o, struct err *err);
-/* The daemon ends as it was asked to. */
+/* Records a clean exit of the daemon. */
 void observer_fini(struct observer *o);
 
 #endif

@@ -9,7 +9,8 @@
 #include "core/core.h"
 #include "journal/journal.h"
 
-/* The journal does not record what the coordinator saw, so both versions assume the same. */
+/* Derives the membership from the state. The journal does not record what the coordinator saw, so both
+ * versions must make the same assumption. */
 static struct world world_of(const struct state *s)
 {
     struct world w = {.self = s->coordinator, .level = s->level};
@@ -55,7 +56,7 @@ static int print_decisions(struct state *s, struct err *err)
     return rc != 0 ? err_set(err, rc, "out of memory") : 0;
 }
 
-/* As shell/consensus/driver.c reads it. */
+/* Decodes an entry in the same way as shell/consensus/driver.c. */
 static int read_entry(const struct state *s, const struct journal_entry *entry, struct event *e,
                       struct err *err)
 {

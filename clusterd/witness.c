@@ -1,7 +1,8 @@
 /*
- * witness.c - the program that reads and writes the witness's disk for the daemon, past every cache
- * (adapters/witness_disk.h says why it is a process). It knows of the disk's contents only whether they are a
- * witness's: what else lies on a device is not overwritten.
+ * witness.c - the helper program that does the daemon's direct I/O on the witness disk.
+ * adapters/witness_disk.h explains why it is a separate process.
+ *
+ * It does not interpret the witness's data, but refuses to overwrite a device that holds anything else.
  */
 #include "adapters/witness_disk.h"
 #include "common/rc.h"
@@ -28,15 +29,15 @@
 #define TALK_FD   0
 #define MEMORY_FD 1
 #define BLOCK     4096
-#define SIZE_MOST (UINT64_C(1) << 30) /* of a file */
+#define SIZE_MOST (UINT64_C(1) << 30) /* maximum size of a witness file */
 #define FLAGS     (O_RDWR | O_DIRECT | O_DSYNC | O_CLOEXEC)
-#define TAKE_MS   1000 /* the one before ends as soon as it hears that nobody needs it */
+#define TAKE_MS   1000 /* wait for the previous helper, which exits once its socket closes */
 
 struct disk {
     const char *path;
     uint64_t size;
     int fd;
-    struct stat file; /* as it was opened */
+    struct stat file; /* the file's identity when it was opened */
 };
 
 static int fail_errno(const struct disk *d, const char *what, struct err *err)
@@ -46,11 +47,11 @@ static int fail_errno(const struct disk *d, const char *what, struct err *err)
     return err_set(err, rc, "cannot %s '%s': %s", what, d->path, strerror(errno));
 }
 
-/* ---- one process of this host at a time ---- */
+/* ---- one helper per disk on each host ---- */
 
 /*
- * An address in the kernel's memory is held for as long as its process lives, whatever that hangs on. No file
- * is locked, for on a volume the other nodes would be kept out as well.
+ * Locks the disk by binding an abstract socket address, which is held until the process exits, even if its
+ * I/O hangs. A file lock on a shared volume would also exclude the other nodes.
  */
 static int take(const struct disk *d, const struct stat *st, struct err *err)
 {
@@ -76,12 +77,12 @@ static int take(const struct disk *d, const struct stat *st, struct err *err)
         err_hint(err, "check the storage and this host's connection to it");
         return RC_BUSY;
     }
-    return 0; /* fd stays open: the disk is ours until the end */
+    return 0; /* fd stays open, to hold the lock until exit */
 }
 
 /* ---- devices ---- */
 
-/* What is often found at the beginning of a disk. */
+/* Signatures of common data at the start of a disk. */
 static const struct {
     size_t at;
     const char *magic, *what;
@@ -101,7 +102,7 @@ static const struct {
     {510, "\x55\xaa", "a partition table or a FAT file system"},
 };
 
-/* Of zeros, or the journal's: its blocks begin so. */
+/* Returns true if the block is all zeros or begins with the witness's magic number. */
 static bool is_free(const uint8_t *block)
 {
     static const uint8_t zeros[BLOCK];
@@ -160,7 +161,7 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
     if (take(d, &st, err) != 0) {
         return err->rc;
     }
-    d->fd = open(d->path, FLAGS | O_EXCL); /* refused where it is mounted, or a part of something else */
+    d->fd = open(d->path, FLAGS | O_EXCL); /* fails if the device is mounted or otherwise in use */
     if (d->fd < 0 && errno == EBUSY) {
         return err_set(err, RC_REFUSED,
                        "'%s' is in use on this host: it is mounted, or used by LVM, RAID or multipath",
@@ -179,8 +180,8 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
 
 /* ---- files ---- */
 
-/* A mount point whose storage is not mounted is a folder too, and on each host another one: both would vote.
- * Only the storage has the folder that a volume's first start makes there. */
+/* Opens the file's directory, and checks for the .clusterd directory that a volume's first start creates.
+ * An empty mount point would give each host its own witness, and each of those would vote. */
 static int open_folder(const struct disk *d, struct err *err)
 {
     char path[PATH_MAX];
@@ -197,7 +198,8 @@ static int open_folder(const struct disk *d, struct err *err)
     return dir;
 }
 
-/* Of the sizes that halve one another, so that two nodes that make it at the same time find the same. */
+/* Sizes a new file to the largest power of two that fits, so that two nodes creating it simultaneously
+ * choose the same size. */
 static int make_room(struct disk *d, struct err *err)
 {
     struct statvfs fs;
@@ -223,7 +225,7 @@ static int open_file(struct disk *d, struct err *err)
     if (dir < 0) {
         return err->rc;
     }
-    /* Some kernels let a tmpfs be opened so, and cache it all the same. */
+    /* Some kernels accept O_DIRECT on a tmpfs, but cache the data anyway. */
     if (fstatfs(dir, &fs) == 0 && fs.f_type == TMPFS_MAGIC) {
         errno = EINVAL;
     } else {
@@ -252,13 +254,13 @@ static int open_file(struct disk *d, struct err *err)
 
 /* ---- reads and writes ---- */
 
-/* Whoever opens it next finds what its name leads to: a file that was deleted or replaced, or lies below
- * another mount, would be the witness of this node alone. */
+/* Checks that the path still leads to the open file. If the file was deleted, replaced or hidden by a
+ * mount, other nodes would use a different witness than this one. */
 static int check_place(const struct disk *d, struct err *err)
 {
     struct stat st;
 
-    if (d->file.st_ino == 0) { /* a device */
+    if (d->file.st_ino == 0) { /* a block device */
         return 0;
     }
     if (stat(d->path, &st) < 0) {
@@ -280,7 +282,7 @@ static int carry_out(const struct disk *d, const struct witness_ask *a, uint8_t 
                              : pread(d->fd, data + at, a->len - at, offset);
 
         if (n <= 0) {
-            errno = n == 0 ? ENXIO : errno; /* it has become smaller */
+            errno = n == 0 ? ENXIO : errno; /* the disk has shrunk */
             return fail_errno(d, a->write ? "write" : "read", err);
         }
         at += (size_t)n;

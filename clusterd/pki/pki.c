@@ -1,4 +1,4 @@
-/* pki.c - makes certificates by GnuTLS. */
+/* pki.c - creates certificates with GnuTLS. */
 #include "pki/pki.h"
 
 #include <arpa/inet.h>
@@ -12,15 +12,15 @@
 #include "common/rc.h"
 
 #define DAY     86400L
-#define CA_DAYS 10950L /* 30 years: a new authority means new certificates for all hosts */
-/* Ten years; a host renews its own long before (agents/host/certificates.c). */
+#define CA_DAYS 10950L /* 30 years, because a new CA needs new certificates on all hosts */
+/* Ten years. Hosts renew their certificates long before they expire (agents/host/certificates.c). */
 #define HOST_DAYS 3650L
 
 #define SERIAL_BYTES 16
 #define END          "-----END "
 #define END_OF_END   "-----\n"
 
-/* The authorities' names, by which their certificates are known as clusterd's. */
+/* The CAs' common names, which identify a certificate as issued by clusterd. */
 static const char *const authority[PKI_PARTS] = {"clusterd hosts CA", "clusterd migrations CA"};
 
 struct maker {
@@ -39,7 +39,8 @@ static int set_name(gnutls_x509_crt_t cert, const char *oid, const char *text)
     return gnutls_x509_crt_set_dn_by_oid(cert, oid, 0, text, (unsigned)strlen(text));
 }
 
-/* A new key, and what all certificates have: a random serial number, their names and their time. */
+/* Generates a key and sets the fields that all certificates share: a random serial number, the subject and
+ * the validity period. */
 static int begin(struct maker *m, const char *org, const char *name, long days)
 {
     time_t now = time(NULL);
@@ -51,18 +52,18 @@ static int begin(struct maker *m, const char *org, const char *name, long days)
                                                 GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0)
                  : rc;
     rc = rc == 0 ? gnutls_rnd(GNUTLS_RND_NONCE, serial, sizeof serial) : rc;
-    serial[0] = (unsigned char)((serial[0] & 0x3f) | 0x40); /* positive, and always as long */
+    serial[0] = (unsigned char)((serial[0] & 0x3f) | 0x40); /* positive, and of constant length */
     rc = rc == 0 ? gnutls_x509_crt_set_version(m->cert, 3) : rc;
     rc = rc == 0 ? gnutls_x509_crt_set_serial(m->cert, serial, sizeof serial) : rc;
     rc = rc == 0 ? gnutls_x509_crt_set_key(m->cert, m->key) : rc;
-    /* Hosts whose clocks differ take it at once. */
+    /* Backdated, so that hosts with slow clocks accept the certificate immediately. */
     rc = rc == 0 ? gnutls_x509_crt_set_activation_time(m->cert, now - DAY) : rc;
     rc = rc == 0 ? gnutls_x509_crt_set_expiration_time(m->cert, now + days * DAY) : rc;
     rc = rc == 0 ? set_name(m->cert, GNUTLS_OID_X520_ORGANIZATION_NAME, org) : rc;
     return rc == 0 ? set_name(m->cert, GNUTLS_OID_X520_COMMON_NAME, name) : rc;
 }
 
-/* By which a chain is put together where two authorities have the same name. */
+/* Sets the key identifiers, which are needed to build a chain when two CAs have the same name. */
 static int identify(gnutls_x509_crt_t cert, gnutls_x509_crt_t issuer)
 {
     unsigned char id[64];
@@ -83,7 +84,7 @@ static void forget(char *secret)
     free(secret);
 }
 
-/* Adds the PEM text that GnuTLS has made to *text. */
+/* Appends `pem` to *text, then wipes and frees `pem`. */
 static int append(char **text, gnutls_datum_t *pem)
 {
     size_t len = *text != NULL ? strlen(*text) : 0;
@@ -147,9 +148,9 @@ int pki_make_ca(const char *cluster, struct pki_pair *ca, struct err *err)
     return rc == 0 ? RC_OK : fail(err, "the cluster's certificate authority (CA)", rc);
 }
 
-/* ---- a host's ---- */
+/* ---- host certificates ---- */
 
-/* One part of a certificate and its key; key NULL: not needed. */
+/* Loads one part of a certificate, and of its key unless `key` is NULL. */
 static int read_part(const char *cert, const char *key, enum pki_part part, struct maker *m)
 {
     char *c = pki_part(cert, part), *k = key != NULL ? pki_part(key, part) : NULL;
@@ -165,7 +166,8 @@ static int read_part(const char *cert, const char *key, enum pki_part part, stru
     return rc;
 }
 
-/* libvirt compares an address with addresses alone, and a name with names. */
+/* Adds a subject alternative name of the right type, because libvirt matches IP addresses and DNS names
+ * separately. */
 static int add_name(gnutls_x509_crt_t cert, const char *name)
 {
     unsigned char a[sizeof(struct in6_addr)];
@@ -182,7 +184,8 @@ static int add_name(gnutls_x509_crt_t cert, const char *name)
                                                       GNUTLS_FSAN_APPEND);
 }
 
-/* libvirtd starts with no certificate that lacks key encipherment, which this kind of key never does. */
+/* Sets the key usage. libvirtd refuses to start without the key encipherment bit, although an ECDSA key
+ * never uses it. */
 static int allow_uses(gnutls_x509_crt_t cert)
 {
     int rc = gnutls_x509_crt_set_basic_constraints(cert, 0, -1);
@@ -194,7 +197,8 @@ static int allow_uses(gnutls_x509_crt_t cert)
     return rc == 0 ? gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_CLIENT, 0) : rc;
 }
 
-/* The cluster's name as it was given: as a text for people GnuTLS would escape what is in it. */
+/* Reads the cluster's name from the CA's subject. It uses the raw value, because GnuTLS escapes special
+ * characters in formatted names. */
 static int cluster_of(gnutls_x509_crt_t ca, char *out, size_t size)
 {
     gnutls_x509_dn_t dn;
@@ -273,7 +277,7 @@ char *pki_dh_params(void)
     return text;
 }
 
-/* ---- to read them ---- */
+/* ---- reading certificates ---- */
 
 char *pki_part(const char *pem, enum pki_part part)
 {

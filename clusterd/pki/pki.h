@@ -1,11 +1,12 @@
 /*
- * pki.h - the cluster's own certificates, as PEM texts.
+ * pki.h - creates and checks the cluster's certificates, as PEM text.
  *
- * Each cluster has two authorities (CAs), one that libvirt trusts and one that QEMU trusts, and each host one
- * certificate of each, as server and as client. Whoever has one for libvirt is root on all hosts. QEMU, which
- * guests may break into, reads its own key; so that one opens nothing but the ports of live migrations.
+ * A cluster has two certificate authorities (CAs): one trusted by libvirt and one trusted by QEMU. Each
+ * host has one certificate from each CA, used as both server and client certificate. A libvirt certificate
+ * gives root access to all hosts. QEMU reads its own key and could be compromised by a guest, so its
+ * certificate gives access only to live migration ports.
  *
- * Both travel together: every text here has libvirt's part first, then QEMU's.
+ * Every PEM text in this interface has two parts: libvirt's first, then QEMU's.
  */
 #ifndef CLUSTERD_PKI_PKI_H
 #define CLUSTERD_PKI_PKI_H
@@ -14,45 +15,48 @@
 
 #include <stdbool.h>
 
-/* Where a host has them, once it is one of a cluster: ca.pem, ca.key, host.pem, host.key. */
+/* On a cluster member, holds ca.pem, ca.key, host.pem and host.key. */
 #define PKI_DIR "/etc/clusterd/pki"
 
 enum pki_part { PKI_LIBVIRT, PKI_QEMU, PKI_PARTS };
 
-/* Certificates and their private keys, both owned; zeros: none. */
+/* Certificates and their private keys. Both strings are owned, and NULL if absent. */
 struct pki_pair {
     char *cert, *key;
 };
 
-/* Makes the authorities of a cluster. */
+/* Creates both CAs of a cluster. */
 int pki_make_ca(const char *cluster, struct pki_pair *ca, struct err *err);
 /*
- * Issues the certificates of the host `name` (as `uname -n` says), which is also known by the n texts of
- * `also`: IP addresses and further names. The cluster's name is taken from the authorities.
+ * Issues the certificates for the host `name` (its `uname -n`). `also` lists n further names and IP
+ * addresses of the host. The cluster's name is taken from the CAs.
  */
 int pki_issue(const struct pki_pair *ca, const char *name, const char *const *also, unsigned n,
               struct pki_pair *host, struct err *err);
-/* Forgets the keys, too. */
+/* Frees the pair, and overwrites the keys first. */
 void pki_fini(struct pki_pair *pair);
 
-/* What QEMU would otherwise compute for seconds at each migration: the parameters of a standard group for
- * Diffie-Hellman (RFC 7919), which are no secret. Owned by the caller; NULL: no memory. */
+/* Returns the public Diffie-Hellman parameters of a standard group (RFC 7919). Without them, QEMU would
+ * spend seconds generating parameters for each migration. The caller frees the result; NULL if out of
+ * memory. */
 char *pki_dh_params(void);
 
-/* One part of such a text, owned by the caller; NULL: it has none. */
+/* Returns a copy of one part of a PEM text, or NULL if the part is missing. The caller frees it. */
 char *pki_part(const char *pem, enum pki_part part);
-/* Whether both parts of a host's are good here and now: issued by these authorities (their keys are not
- * needed), in force by this host's clock, and with their own keys. RC_BAD_INPUT: err says what is wrong. */
+/* Checks that both of a host's certificates were issued by the CAs in `ca`, are valid by this host's
+ * clock, and match their private keys. Returns RC_BAD_INPUT with the reason otherwise. */
 int pki_check(const char *ca, const struct pki_pair *host, struct err *err);
-/* The i-th name or IP address that a certificate is for; false, and "": it has fewer. */
+/* Copies the certificate's i-th subject alternative name or IP address. Returns false, with `out` empty,
+ * if there is none. */
 bool pki_name(const char *cert, unsigned i, char out[256]);
-/* The part of its time that a certificate still has, in percent; 0: over, or no certificate. */
+/* Returns the percentage of the certificate's validity period that remains; 0 if it is expired or
+ * unreadable. */
 int pki_left(const char *cert);
-/* SHA-256 of the first certificate in a text, by which sites know each other's authority: hexadecimal digits;
- * false, and "": there is none. */
+/* pki_fingerprint() writes the SHA-256 of the text's first certificate in hexadecimal. Sites identify each
+ * other's CA by this fingerprint. Returns false, with `out` empty, if the text has no certificate. */
 #define PKI_FINGERPRINT 65
 bool pki_fingerprint(const char *pem, char out[PKI_FINGERPRINT]);
-/* Whether a text begins with a certificate that clusterd has made, for whichever cluster. */
+/* Returns true if the text's first certificate was issued by clusterd, for any cluster. */
 bool pki_is_ours(const char *pem);
 
 #endif

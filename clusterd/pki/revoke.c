@@ -1,4 +1,4 @@
-/* revoke.c - lists of revoked certificates (CRLs), by GnuTLS. */
+/* revoke.c - creates certificate revocation lists (CRLs) with GnuTLS. */
 #include "pki/revoke.h"
 
 #include <gnutls/x509.h>
@@ -45,7 +45,8 @@ bool pki_serials(const char *cert, char out[PKI_SERIALS_SIZE])
     return is;
 }
 
-/* The next number of a list, from *at on, which moves behind it; false: there is none. */
+/* Parses the next valid serial number at *at, and advances *at past it. Returns false at the end of the
+ * list. */
 static bool next_serial(const char **at, unsigned char serial[SERIAL_BYTES], size_t *size)
 {
     static const char digits[] = "0123456789abcdef";
@@ -91,7 +92,7 @@ bool pki_is_revoked(const char *cert, const char *list)
     return false;
 }
 
-/* It has no end before the authority's: a list that is out of date would make all certificates invalid. */
+/* The CRL stays valid as long as the CA, because an expired CRL would invalidate all certificates. */
 static int fill(gnutls_x509_crl_t crl, gnutls_x509_crt_t ca, const char *list)
 {
     time_t now = time(NULL);

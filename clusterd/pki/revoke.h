@@ -1,7 +1,4 @@
-/*
- * revoke.h - certificates that count no more, though their time is not over: those of hosts that have left
- * the cluster. They are known by their serial numbers.
- */
+/* revoke.h - revokes, by serial number, the certificates of hosts that have left the cluster. */
 #ifndef CLUSTERD_PKI_REVOKE_H
 #define CLUSTERD_PKI_REVOKE_H
 
@@ -10,14 +7,14 @@
 #define PKI_SERIAL_SIZE  33 /* hexadecimal digits, and a NUL or a space */
 #define PKI_SERIALS_SIZE (PKI_PARTS * PKI_SERIAL_SIZE)
 
-/* The serial numbers of both parts of a host's certificate, with a space between them; false, and "": it has
- * not both. */
+/* Writes the serial numbers of a host's two certificates, separated by a space. Returns false, with `out`
+ * empty, if either certificate is missing. */
 bool pki_serials(const char *cert, char out[PKI_SERIALS_SIZE]);
-/* Whether one of them is on that list, in which spaces stand between the numbers. */
+/* Returns true if either of the host's serial numbers is in the space-separated list. */
 bool pki_is_revoked(const char *cert, const char *list);
 /*
- * Makes the lists (CRLs) by which libvirt and QEMU refuse these certificates, one after the other like all
- * that is here; owned by the caller. What is no serial number is left out.
+ * Creates the certificate revocation lists (CRLs) for libvirt and QEMU, concatenated in that order. Skips
+ * words in `list` that are not serial numbers. The caller frees *crl.
  */
 int pki_revoke(const struct pki_pair *ca, const char *list, char **crl, struct err *err);
 

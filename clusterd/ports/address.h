@@ -8,7 +8,7 @@
 
 enum address_state { ADDRESS_PENDING, ADDRESS_HELD, ADDRESS_FAILED };
 
-/* The functions are NULL where there is no network to change. */
+/* The functions are NULL if the environment has no network to configure. */
 struct address_port {
     void *ctx;
     /* Assigns the address in the background, or renews it once, and releases any other. Returns the result of

@@ -1,5 +1,6 @@
 /*
- * network.h - where this host is in the cluster's networks, and whether it has those of VMs.
+ * network.h - queries this host's addresses in the cluster's networks, and the state of its VM networks.
+ * Each function may be NULL, which disables that check.
  */
 #ifndef CLUSTERD_PORTS_NETWORK_H
 #define CLUSTERD_PORTS_NETWORK_H
@@ -10,13 +11,14 @@ enum uplink { UPLINK_NONE, UPLINK_DOWN, UPLINK_UP };
 
 struct network_port {
     void *ctx;
-    /* The host's address in a subnet ("10.9.0.0/24"), empty: it has none there, and whether the link is up.
-     * Of several it prefers the one that `address` has already. False: that cannot be seen now. NULL: nobody
-     * looks. */
+    /* Sets `address` to the host's address in a subnet ("10.9.0.0/24"), or to "" if it has none, and *up
+     * to the link's state. Among several addresses, prefers the one passed in. Returns false if the lookup
+     * failed. */
     bool (*find)(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bool *up);
-    /* What a VM's card names, "bridge:br0" or "network:default", is here and on. NULL: nobody looks. */
+    /* Returns true if a VM network ("bridge:br0" or "network:default") exists on this host and is active. */
     bool (*has)(void *ctx, const char *name);
-    /* Whether its bridge has a port other than a VM's, and one with a carrier. NULL: this is not checked. */
+    /* Returns whether the network's bridge has an uplink (a port that is not a VM's), and whether one has
+     * a carrier. */
     enum uplink (*uplink)(void *ctx, const char *name);
 };
 
