@@ -6,7 +6,7 @@
 
 #include "service/handler.h"
 
-/* Refuses an `option set` whose address does not fit this host's subnets, which the core does not know. */
+/* Refuses an `option set` whose address is outside this host's subnets. The core cannot check this. */
 int address_check_request(struct call *c);
 /* Adds "address" and "address_node". */
 void view_put_address(const struct view *v, struct json_object *cluster);

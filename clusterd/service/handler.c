@@ -114,7 +114,7 @@ int fill_pairs(struct call *c, const char *arg, const char *prefix)
     return 0;
 }
 
-/* The nodes of a list, as the ids that the core reads. */
+/* Adds a node list argument to the event, as comma-separated node IDs. */
 static int fill_nodes(struct call *c, const char *arg)
 {
     struct json_object *nodes = arg_get(c, arg);

@@ -1,4 +1,4 @@
-/* handlers.c - the lists of all serve_*.c. */
+/* handlers.c - the table of all request handlers in serve_*.c. */
 #include "service/view_network.h"
 
 #include <string.h>

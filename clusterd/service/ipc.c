@@ -15,39 +15,38 @@
 #include <sys/socket.h>
 
 #define IPC_CLIENTS_MAX   64
-#define IPC_STRANGERS_MAX 16 /* sockets of all but root: who may look, and who is still to be told */
-#define IPC_FLIGHT_MAX    16 /* requests of one client that wait for their answer; of one that looks, 1 */
+#define IPC_STRANGERS_MAX 16 /* sockets of non-root users, including those not yet authenticated */
+#define IPC_FLIGHT_MAX    16 /* unanswered requests per client; a read-only client may have 1 */
 #define IPC_RETRY_MS      2
-#define IPC_RETRIES_MAX   15000 /* then a client that does not fetch its answer is dropped */
+#define IPC_RETRIES_MAX   15000 /* then a client that does not read its response is disconnected */
 
 struct client {
     struct ipc *ipc;
     qb_ipcs_connection_t *c;
-    int setup;     /* its socket that shows whether it is still there */
-    bool answered; /* once */
-    bool looks;    /* it is not root's */
+    int setup;     /* the socket that shows whether the client is still connected */
+    bool answered; /* at least one response was sent */
+    bool looks;    /* not root, so read-only */
     char user[LOGIN_SIZE];
     unsigned flight;
-    GQueue out; /* of GBytes: answers that did not fit yet */
+    GQueue out; /* of GBytes: response fragments waiting to be sent */
     guint retry;
     unsigned retries;
-    guint drop; /* it is to be disconnected; 0: it is not */
+    guint drop; /* idle source of a pending disconnect, or 0 */
 };
 
 struct ipc {
     struct ipc_config c;
     qb_ipcs_service_t *service;
     GHashTable *polls;   /* descriptor -> struct poll_fd */
-    int polled;          /* the descriptor that came last */
-    int ready;           /* the one that libqb looks at now */
-    bool looks;          /* whom on_accept() has let in last may only look */
+    int polled;          /* the most recently added descriptor */
+    int ready;           /* the descriptor that libqb is dispatching */
+    bool looks;          /* the most recently accepted client is read-only */
     GHashTable *pending; /* request -> struct client */
     unsigned clients;
     uint64_t requests;
 };
 
-/* ---- libqb's events on the GLib loop; libqb knows no context here, so there is one server in a process ----
- */
+/* ---- libqb on the GLib loop; these callbacks have no context, so a process has one server ---- */
 
 static struct ipc *the_ipc;
 
@@ -65,7 +64,7 @@ static gboolean on_poll(gint fd, GIOCondition cond, gpointer data)
     return p->fn(fd, (int32_t)cond, p->data) == 0 ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
 }
 
-/* Its pid is 0 if the socket has no peer. */
+/* Returns the peer's credentials; pid is 0 if the socket has no peer. */
 static struct ucred peer_of(int fd)
 {
     struct ucred peer = {.pid = 0};
@@ -82,8 +81,9 @@ static bool is_stranger(int fd)
     return peer.pid > 0 && peer.uid != 0;
 }
 
-/* libqb asks on_accept() only when a client has said who it is, for which it waits without end: those who may
- * not come in at all could take all our descriptors, and no agent could be started. */
+/* Limits the sockets of non-root users. libqb waits indefinitely for a client's handshake before it calls
+ * on_accept(). Unauthorized users could otherwise exhaust the daemon's descriptors, so that no agent could
+ * start. */
 static bool is_one_too_many(int fd)
 {
     unsigned strangers = 0;
@@ -111,7 +111,7 @@ static int32_t poll_add(enum qb_loop_priority priority, int32_t fd, int32_t even
     p = g_new0(struct poll_fd, 1);
     p->fn = fn;
     p->data = data;
-    /* The source owns p: the table may forget it while its callback runs. */
+    /* The source owns p, because the table entry may be removed while the callback runs. */
     p->source = g_unix_fd_add_full(G_PRIORITY_DEFAULT, fd, (GIOCondition)events, on_poll, p, g_free);
     (void)g_hash_table_insert(the_ipc->polls, GINT_TO_POINTER(fd), GUINT_TO_POINTER(p->source));
     the_ipc->polled = fd;
@@ -163,15 +163,15 @@ static int32_t poll_job(enum qb_loop_priority priority, void *data, qb_loop_job_
 
 /* ---- clients ---- */
 
-/* As the kernel knows them since they have connected: their own word counts for nothing, and no look at the
- * system's users can hold us up. */
+/* Checks the groups that the kernel recorded when the client connected. The client cannot forge them, and
+ * no user database lookup can block the daemon. */
 static bool is_member(int fd, gid_t gid, gid_t group)
 {
     socklen_t len = 0;
     gid_t *groups;
     bool found = gid == group;
 
-    (void)getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &len); /* fails, and says how many there are */
+    (void)getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &len); /* fails, but reports the size needed */
     groups = g_malloc0(len);
     if (len > 0 && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &len) == 0) {
         for (size_t i = 0; i < len / sizeof *groups && !found; i++) {
@@ -182,7 +182,7 @@ static bool is_member(int fd, gid_t gid, gid_t group)
     return found;
 }
 
-/* libqb calls it when the client's first socket has said who it is. */
+/* libqb calls this after the client's handshake on its first socket. */
 static int32_t on_accept(qb_ipcs_connection_t *c, uid_t uid, gid_t gid)
 {
     (void)c;
@@ -200,8 +200,8 @@ static void on_created(qb_ipcs_connection_t *c)
 
     cl->ipc = the_ipc;
     cl->c = c;
-    cl->setup = the_ipc->polled; /* libqb 2 adds it last */
-    cl->looks = the_ipc->looks;  /* it was let in a moment ago */
+    cl->setup = the_ipc->polled; /* libqb 2 adds this socket last */
+    cl->looks = the_ipc->looks;  /* set by the preceding on_accept() */
     if (!cl->looks) {
         login_of(peer_of(cl->setup).pid, cl->user);
     }
@@ -250,7 +250,8 @@ static gboolean on_drop(gpointer data)
     return G_SOURCE_REMOVE;
 }
 
-/* Later: libqb goes on with the connection when it has handed us a request. */
+/* Disconnects from an idle callback, because libqb still uses the connection after the request handler
+ * returns. */
 static void drop(struct client *cl)
 {
     if (!cl->drop) {
@@ -258,10 +259,10 @@ static void drop(struct client *cl)
     }
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* With the first answer libqb connects to the client, and waits a second for one that is gone
- * (_finish_connecting() of 2.0.6): we would stand still. */
+/* Detects a client that disconnected before its first response. libqb connects back to the client for that
+ * response, and would block the daemon for a second (_finish_connecting() in 2.0.6). */
 static bool is_gone(const struct client *cl)
 {
     struct pollfd p = {.fd = cl->setup};
@@ -279,7 +280,7 @@ static bool send_one(struct client *cl, GBytes *b, ssize_t *result)
     return *result >= 0;
 }
 
-/* False: the client is gone. */
+/* Sends the queued responses. Returns false if the client is being disconnected. */
 static bool flush(struct client *cl)
 {
     ssize_t n = 0;
@@ -375,7 +376,7 @@ static int32_t on_message(qb_ipcs_connection_t *c, void *data, size_t size)
     if (size < sizeof *head || head->id != IPC_REQUEST_ID || head->size < (int32_t)sizeof *head ||
         (size_t)head->size > size || cl->flight >= (cl->looks ? 1 : IPC_FLIGHT_MAX)) {
         log_info("disconnected a client that sent an invalid request or too many requests at a time");
-        drop(cl); /* a negative answer would only mean "not now" */
+        drop(cl); /* a negative return value would only make libqb retry */
         return 0;
     }
     request = g_new(uint64_t, 1);
@@ -415,7 +416,7 @@ struct ipc *ipc_new(const struct ipc_config *c, struct err *err)
     qb_ipcs_enforce_buffer_size(ipc->service, IPC_MESSAGE_MAX);
     rc = qb_ipcs_run(ipc->service);
     if (rc < 0) {
-        ipc->service = NULL; /* libqb has let it go */
+        ipc->service = NULL; /* libqb has freed the service */
         (void)err_set(err, RC_FAILED, "cannot listen for client connections: %s", strerror(-rc));
         ipc_free(ipc);
         return NULL;

@@ -1,13 +1,14 @@
 /*
- * keep_times.c - a setting that would bring times out of order is refused (core/timing.h). What is out of
- * order already is no reason: `clusterctl validate --timing` names it. So it does with a VM's time to shut
- * down, which is its owner's choice, and with what fence devices need, which is measured and not always the
- * same.
+ * keep_times.c - refuses an option change that would break the required order of timeouts (core/timing.h).
+ *
+ * An order that is already broken does not block the change; `clusterctl validate --timing` reports it. A
+ * VM's shutdown timeout (its owner's choice) and the duration of fencing (measured, and variable) are also
+ * only reported there.
  */
 #include "core/timing.h"
 #include "service/handler.h"
 
-/* Of what it is, and what it would be. */
+/* Records an error if a constraint holds now (`was`) but would not hold after the change (`is`). */
 static void compare(struct call *c, const struct time_order *was, const struct time_order *is)
 {
     if (was->holds && !is->holds) {
@@ -26,7 +27,7 @@ int keep_times_of_cluster(struct call *c)
 
     for (unsigned i = 0; i < c->event.kvs; i++) {
         if (options_set(&is, s->level, c->event.kv[i].key, c->event.kv[i].value, NULL) != 0) {
-            return 0; /* it is refused for that */
+            return 0; /* the core rejects the invalid option */
         }
     }
     timing_quorum(&a, was->no_quorum_timeout_ms, ring);

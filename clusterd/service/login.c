@@ -24,7 +24,7 @@ static unsigned long login_uid(pid_t pid)
     return strtoul(text, NULL, 10);
 }
 
-/* Not getpwuid(): it may wait for an LDAP server, and the daemon has only one thread. */
+/* Avoids getpwuid(), which may block the main loop while it waits for an LDAP server. */
 static void find_local_user(unsigned long uid, char name[LOGIN_SIZE])
 {
     FILE *f = fopen("/etc/passwd", "re");

@@ -1,4 +1,4 @@
-/* login.h - the person behind a client process, for the event history. */
+/* login.h - finds the login user of a client process, for the event history. */
 #ifndef CLUSTERD_SERVICE_LOGIN_H
 #define CLUSTERD_SERVICE_LOGIN_H
 
@@ -6,8 +6,9 @@
 
 #define LOGIN_SIZE 32
 
-/* The user who logged in to start this root process; sudo and su do not change that. "root" if no login
- * started it, as for a service. "uid-N" for a user who is not in /etc/passwd. */
+/* Gets the user whose login session started this root process; sudo and su do not change that user. The
+ * name is "root" for a process without a login, such as a service, and "uid-N" for a user who is not in
+ * /etc/passwd. */
 void login_of(pid_t pid, char name[LOGIN_SIZE]);
 
 #endif

@@ -9,7 +9,7 @@
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
 
-#define ROUNDS_MAX 8 /* a drain begins its moves in one round and places them in the next */
+#define ROUNDS_MAX 8 /* a drain creates its migrations in one round and places them in the next */
 
 int plan_init(struct plan *p, const struct view *v, struct err *err)
 {
@@ -26,8 +26,8 @@ int plan_init(struct plan *p, const struct view *v, struct err *err)
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     p->first_index = p->s->index + 1;
-    p->s->shows_all = true;                        /* not only what would go first */
-    for (unsigned i = 0; i < p->s->volumes; i++) { /* nor what waits for the proof of image locks (C5) */
+    p->s->shows_all = true;                        /* include migrations that would be queued */
+    for (unsigned i = 0; i < p->s->volumes; i++) { /* assume that image locks are verified (C5) */
         for (uint32_t id = 1; id <= NODES_MAX; id++) {
             p->s->volume[i]->proven[id] = ~(node_set)0;
         }
@@ -67,7 +67,7 @@ static struct json_object *name_or_null(const struct state *s, uint32_t id)
     return n ? json_object_new_string(n->name) : NULL;
 }
 
-/* What is foreseen of the operation that moves it: nothing, unless a drain does. */
+/* Adds the forecast for the VM's migration. The values are null unless the migration is part of a drain. */
 static void put_times(const struct plan *p, const char *name, struct json_object *row)
 {
     const struct vm *vm = state_vm(p->s, name);
@@ -81,7 +81,7 @@ static void put_times(const struct plan *p, const char *name, struct json_object
              known && drain != NULL && drain->by_ms != 0 && drain->started_ms + o->ends_ms > drain->by_ms);
 }
 
-/* hint: what would let a VM move that cannot; NULL: nothing that is known. */
+/* `hint` says how to let a blocked VM move, and may be NULL. */
 static void add_hinted_row(struct plan *p, const char *vm, uint32_t from, uint32_t to, const char *how,
                            const char *why, const char *hint)
 {
@@ -121,7 +121,7 @@ static int apply(struct plan *p, struct event *e, struct applied *out)
 {
     const struct node *self = state_node(p->s, p->world.self);
 
-    if (event_who(e->kind) == 'C' && self != NULL) { /* as the next request of this node */
+    if (event_who(e->kind) == 'C' && self != NULL) { /* pose as this node's next request */
         e->origin = self->id;
         e->session = self->session;
         e->seq = self->seq + 1;
@@ -154,7 +154,8 @@ void plan_refused(struct plan *p, const char *vm, const char *why)
     add_row(p, vm, 0, 0, NULL, why);
 }
 
-/* The first job of a migration. Its reason is about the target; only a drain's also explains the method. */
+/* Adds a row for a migration's first job. The job's reason explains the choice of target, and only in a
+ * drain also the method, so the method is explained here for `vm migrate`. */
 static void add_migration_row(struct plan *p, const struct vm *vm, const struct event *e, enum op_kind kind)
 {
     const struct op *o = state_op(p->s, vm->op);
@@ -170,7 +171,7 @@ static void add_migration_row(struct plan *p, const struct vm *vm, const struct 
     add_row(p, vm->name, e->node, e->to, op_row(kind)->word, explains ? why : e->why);
 }
 
-/* A decision as a row, when it moves a VM. */
+/* Adds a row if the decision moves or stops a VM, or ends its migration unsuccessfully. */
 static void note(struct plan *p, const struct event *e)
 {
     const struct op *ended = e->kind == EV_OP_END ? state_op(p->s, e->id) : NULL;
@@ -195,7 +196,7 @@ static void note(struct plan *p, const struct event *e)
     }
 }
 
-/* What is still to leave these nodes, and what is in its way. */
+/* Adds a row, with the reason, for each VM that could not leave the drained nodes. */
 static void add_rest(struct plan *p, node_set drained)
 {
     struct waits *waits = core_waits_new(p->s, &p->world);
@@ -213,8 +214,8 @@ static void add_rest(struct plan *p, node_set drained)
     core_waits_free(waits);
 }
 
-/* The node whose drain this decision ends with VMs on it: afterwards nothing knows any more what was in their
- * way. */
+/* Returns the node whose drain this decision aborts, or an empty set. The reasons why its VMs are blocked
+ * must be collected before the decision is applied. */
 static node_set gives_up(const struct plan *p, const struct event *e)
 {
     const struct op *o = e->kind == EV_OP_END && e->num != OPS_DONE ? state_op(p->s, e->id) : NULL;

@@ -1,6 +1,9 @@
-/* plan_storage.c - what a move of disks would do: from where to where, and what there is at the target. How
- * much data the files have is the client's to find out: this is the daemon's one thread, and a volume may
- * hang. */
+/*
+ * plan_storage.c - the dry run of a storage migration: each file's source and target, and the targets'
+ * free space.
+ *
+ * The client measures the file sizes, because a hung volume would block the daemon's main loop.
+ */
 #include "service/plan.h"
 
 #include <stdio.h>
@@ -24,7 +27,8 @@ static const char *how(const struct vm *vm)
                              "disks at the same time";
 }
 
-/* What an operator has made is left after the move, and for him to remove: how. NULL: it does not stay. */
+/* A source disk that the cluster did not create is not deleted after the move. Returns how the operator
+ * can remove it, or NULL if no manual removal is needed. */
 static const char *stays(const struct vm *vm, const struct volume *from, const char *path,
                          char out[PATH_SIZE + 16])
 {
@@ -44,7 +48,7 @@ static const char *stays(const struct vm *vm, const struct volume *from, const c
     return strncmp(path + strlen(from->path), ours, strlen(ours)) == 0 ? NULL : out;
 }
 
-/* How the target comes to exist, and why. NULL: a file is copied to a file. */
+/* Describes how the target disk is created, and why. Returns NULL for a plain file-to-file copy. */
 static const char *method(const struct vm_copied *f, const struct volume *to, char out[TEXT_SIZE + PATH_SIZE])
 {
     if (to == NULL || (!disk_is_bare(f->from) && !disk_is_bare(f->to))) {
@@ -66,7 +70,8 @@ static const char *method(const struct vm_copied *f, const struct volume *to, ch
     return out;
 }
 
-/* D4: QEMU cannot reopen these files. NULL: it is no firmware directory that the running VM uses. */
+/* Describes how a running VM's firmware directory moves, since QEMU cannot reopen its files (D4). Returns
+ * NULL if `f` is not such a directory. */
 static const char *firmware_method(const struct plan *p, const struct vm *vm, const struct op *o,
                                    const struct vm_copied *f, char out[TEXT_SIZE])
 {
@@ -136,8 +141,9 @@ void plan_storage(struct plan *p, const char *name)
     append_json(p->rows, row);
 }
 
-/* Each volume that one of the rows' files goes to, with its room and the rate of the last copy to it. A named
- * target takes none of that room, and only the agent can ask a server for its free space. */
+/* Lists each target volume with its free space and the rate of the last copy to it. Omits existing disks
+ * named as targets, which use no free space, and network storage, whose free space only an agent can
+ * query. */
 struct json_object *plan_room(const struct plan *p)
 {
     struct json_object *list = json_object_new_array();

@@ -6,7 +6,7 @@
 #include "common/ipc.h"
 #include "service/view_secret.h"
 
-#define DEPTH_MAX 8 /* of nested JSON; ours needs 4 */
+#define DEPTH_MAX 8 /* maximum JSON nesting; valid requests need 4 */
 
 struct json_object *request_parse(const void *data, size_t len, struct err *err)
 {
@@ -63,7 +63,7 @@ struct json_object *request_errors(const struct errs *all)
     return o;
 }
 
-/* ---- what a command has changed in what it was given, from its request to its answer ---- */
+/* ---- notes on adapted input, kept from a request until its response ---- */
 
 static void keep_adapted(struct request_ctx *ctx, uint64_t request_id, struct json_object *adapted)
 {
@@ -76,7 +76,7 @@ static void keep_adapted(struct request_ctx *ctx, uint64_t request_id, struct js
     }
 }
 
-/* Owned by the caller; NULL: nothing. */
+/* Removes and returns the request's notes, or NULL if there are none. The caller owns them. */
 static struct json_object *take_adapted(struct request_ctx *ctx, uint64_t request_id)
 {
     struct json_object *adapted = NULL;
@@ -130,7 +130,7 @@ struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id,
     return succeeded(result);
 }
 
-/* Sets c->command. NULL: c->err says why. */
+/* Sets c->command and returns its handler. Returns NULL and sets c->err if the request is invalid. */
 static const struct handler *find_command(struct call *c, struct json_object *request)
 {
     const struct handler *handler;
@@ -157,7 +157,7 @@ static const struct handler *find_command(struct call *c, struct json_object *re
     return handler;
 }
 
-/* Members of a group may look at the cluster, and see no secrets. */
+/* Allows a non-root client only read-only commands, without arguments that reveal secrets. */
 static int check_right(struct call *c)
 {
     bool may = c->command->look;
@@ -177,7 +177,7 @@ static int check_right(struct call *c)
     return RC_DENIED;
 }
 
-/* The event leaves for the shell, which takes it over. */
+/* Passes the event to the shell, which takes ownership. */
 static int send_event(struct call *c, uint64_t request_id)
 {
     (void)snprintf(c->event.by, sizeof c->event.by, "%s", c->ctx->by);

@@ -1,4 +1,4 @@
-/* request_check.c - what a client sends is untrusted: checked here, once, against the command's row. */
+/* request_check.c - validates a client's untrusted arguments against the command's definition. */
 #include "service/handler.h"
 
 #include <stdarg.h>
@@ -8,10 +8,11 @@
 #include "common/json.h"
 #include "common/name.h"
 
-#define PAIRS_MAX  256 /* KEY=VALUE of one command */
+#define PAIRS_MAX  256 /* KEY=VALUE pairs per command */
 #define QUOTED_MAX 200
 
-/* Messages have no dashes before an option's name, because it may also come from a configuration document. */
+/* Returns the argument's name for messages. It has no leading dashes, because the value may also come from
+ * a configuration file. */
 static const char *label(const struct command_arg *a)
 {
     return a->option != NULL ? a->option : a->key;
@@ -29,7 +30,8 @@ static int bad(struct call *c, const char *arg, const char *fmt, ...)
     return err_set(c->err, RC_USAGE, "the value of '%s' %s", arg, msg);
 }
 
-/* Control characters of ASCII and Latin-1, U+FFFE and U+FFFF: a configuration document cannot hold them. */
+/* Returns true for ASCII and Latin-1 control characters, U+FFFE and U+FFFF, which an XML configuration
+ * file cannot hold. */
 static bool is_unprintable(const unsigned char *c)
 {
     return c[0] < 0x20 || c[0] == 0x7f || (c[0] == 0xc2 && c[1] < 0xa0) ||
@@ -135,7 +137,7 @@ static int check_word(struct call *c, const struct command_arg *a, struct json_o
     return must_be(c, a, o, "one of ", a->choices);
 }
 
-/* Numbers come as numbers or as digits (an operation's id is a string in JSON). */
+/* Accepts a JSON number or a string of digits, because operation IDs are strings in JSON. */
 static int check_number(struct call *c, const struct command_arg *a, struct json_object *o)
 {
     const char *text = "";
@@ -158,7 +160,7 @@ static int check_number(struct call *c, const struct command_arg *a, struct json
     return 0;
 }
 
-/* The value is not quoted, because it may be a password. */
+/* The error does not quote the value, because it may be a password. */
 static int check_value(struct call *c, const char *arg, struct json_object *o)
 {
     return arg_is_value(o)

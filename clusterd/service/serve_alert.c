@@ -1,4 +1,4 @@
-/* serve_alert.c - alerts: who is told of what happens. */
+/* serve_alert.c - handles the `alert` requests. */
 #include "service/handler.h"
 
 #include <string.h>
@@ -14,7 +14,7 @@ static int q_alert_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* "node,vm-ended": a pair for each. */
+/* Adds one "kind" pair to the event for each item of a list such as "node,vm-ended". */
 static int fill_kinds(struct call *c)
 {
     const char *at = arg_text(c, "kinds");

@@ -1,4 +1,4 @@
-/* serve_arrival.c - a VM that is added comes from a host outside of the cluster (H1). */
+/* serve_arrival.c - handles a `vm add` request that imports a VM from an external host (H1). */
 #include "service/handler.h"
 
 #include <inttypes.h>
@@ -16,7 +16,7 @@
 
 #define SHARED_LEVEL 7 /* older agents cannot import a disk in place */
 
-/* The host's name in "qemu+ssh://user@HOST:22/system". */
+/* Extracts HOST from a URI such as "qemu+ssh://user@HOST:22/system". */
 static void host_of(const char *uri, char out[NAME_SIZE])
 {
     const char *at = strstr(uri, "://"), *user;
@@ -29,7 +29,7 @@ static void host_of(const char *uri, char out[NAME_SIZE])
     (void)snprintf(out, NAME_SIZE, "%.*s", (int)strcspn(at, ":/"), at);
 }
 
-/* One of ours needs no move between two owners. */
+/* Refuses a source host that is a node of this cluster, because its VMs can be added without a migration. */
 static int check_host(struct call *c, const char *uri)
 {
     char host[NAME_SIZE];

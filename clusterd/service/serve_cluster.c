@@ -1,5 +1,4 @@
-/* serve_cluster.c - the cluster as a whole: its status, votes, options, and the pause of high availability.
- */
+/* serve_cluster.c - handles cluster-wide requests: status, quorum, options, arm and disarm. */
 #include "service/address.h"
 #include "service/handler.h"
 
@@ -23,7 +22,7 @@ static int q_quorum(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* What changes the votes themselves cannot wait for a quorum, so it is no event. */
+/* Calls the shell directly instead of proposing an event, because the cluster has no quorum yet. */
 static int create(struct call *c, struct json_object **result)
 {
     int rc = shell_create(c->ctx->shell, c->err);
@@ -46,7 +45,7 @@ static node_set arg_members(struct call *c, const char *key)
     return set;
 }
 
-/* A16. It is begun; that it is done shows in `quorum`. */
+/* Starts forcing quorum (A16). The client polls `quorum` for the result. */
 static int force(struct call *c, struct json_object **result)
 {
     int rc = shell_force(c->ctx->shell, arg_members(c, "nodes"), arg_members(c, "alive"), c->ctx->by, c->err);
@@ -60,10 +59,11 @@ static int force(struct call *c, struct json_object **result)
 
 /* ---- signs of life (A16) ---- */
 
-#define LIFE_MS           15000                /* the program ends sooner, also where storage hangs */
-#define LIFE_IMAGES_BYTES (EVENT_TEXT_MAX / 2) /* one locked image is enough, so not all have to be named */
+#define LIFE_MS           15000                /* the `host` program finishes sooner, even if storage hangs */
+#define LIFE_IMAGES_BYTES (EVENT_TEXT_MAX / 2) /* one locked image is enough, so the list may be cut */
 
-/* No present node may run the VM; claimed: an absent one did. */
+/* Returns true if no reachable node may be running the VM. `claimed` selects VMs with a claim on an absent
+ * node (true), or VMs without any claim (false). */
 static bool is_elsewhere(const struct view *v, const struct vm *vm, bool claimed)
 {
     for (unsigned i = 0; i < vm->claims; i++) {
@@ -74,7 +74,7 @@ static bool is_elsewhere(const struct view *v, const struct vm *vm, bool claimed
     return (vm->claims > 0) == claimed;
 }
 
-/* The images on the volume, relative to it, that only absent nodes can have open. */
+/* Adds the images on the volume that only absent nodes can have open, as paths relative to the volume. */
 static void add_images(const struct view *v, const struct volume *vol, bool claimed, size_t *left,
                        struct json_object *images)
 {
@@ -92,7 +92,7 @@ static void add_images(const struct view *v, const struct volume *vol, bool clai
     }
 }
 
-/* The request of `host life` (agents/host/host.h), owned by the caller. */
+/* Builds the request for `host life` (agents/host/host.h). The caller owns it. */
 static struct json_object *life_request(const struct view *v)
 {
     struct json_object *request = json_object_new_object(), *nodes = json_object_new_array();
@@ -137,7 +137,7 @@ static int q_life(struct call *c, struct json_object **result)
     return REQUEST_DEFERRED;
 }
 
-/* ---- options, and the pause of high availability ---- */
+/* ---- options, arm and disarm ---- */
 
 static int q_option_list(struct call *c, struct json_object **result)
 {

@@ -1,4 +1,7 @@
-/* serve_explain.c - `clusterctl explain`: the core's explanation as a document, with the times of day. */
+/*
+ * serve_explain.c - handles `clusterctl explain`: converts the core's explanation to JSON, and adds local
+ * times.
+ */
 #include "service/handler.h"
 
 #include <stdio.h>
@@ -7,14 +10,14 @@
 #include "core/explain/explain.h"
 #include "service/view_impl.h"
 
-/* The parts of the answer while it is collected. */
+/* The response while it is being built. */
 struct answer {
     const struct view *v;
     struct buf text;
     struct json_object *blockers, *list; /* list: the nodes of a VM, or the VMs of a node */
 };
 
-/* Only the first line: in XML, a text of several lines would not be an attribute. */
+/* Returns only the first line, because multi-line text would not become an attribute in XML output. */
 static struct json_object *first_line(const char *text)
 {
     return text[0] != '\0' ? view_text(text, strcspn(text, "\n")) : NULL;
@@ -57,7 +60,7 @@ static void on_vm(void *ctx, const struct vm *vm, const char *waits)
     append_json(a->list, o);
 }
 
-/* Without quorum, the reader must first learn that the rest may be out of date. */
+/* Without quorum, the explanation begins with a warning that it may be out of date. */
 static struct explanation answer_begin(struct answer *a, const struct view *v)
 {
     static const struct explain_listener listener = {on_blocker, on_verdict, on_vm};
@@ -74,7 +77,7 @@ static struct explanation answer_begin(struct answer *a, const struct view *v)
     return e;
 }
 
-/* Moves the parts into the document o, which it takes over. */
+/* Moves the collected parts into `o`, and returns `o` in *result. Frees `o` on failure. */
 static int answer_end(struct call *c, struct answer *a, struct json_object *o, const char *list_key,
                       struct json_object **result)
 {

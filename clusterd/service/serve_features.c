@@ -42,7 +42,7 @@ static int resolve_alias(struct call *c, struct domain_vm *d, const struct repor
     if (!machine_newest(&d->domain, alias, r->offers, NODES_MAX, type)) {
         return 0;
     }
-    if (r->reported != r->nodes) { /* the type might be too new for them */
+    if (r->reported != r->nodes) { /* the type might be too new for the other nodes */
         adapt_say(&d->adapted,
                   "machine type '%s' stays an alias, because the machine types of %s are not known yet; "
                   "to choose a type later: clusterctl vm set %s machine=cluster",
@@ -53,7 +53,8 @@ static int resolve_alias(struct call *c, struct domain_vm *d, const struct repor
     return replace_machine(c, d, type);
 }
 
-/* A replica or backup must start at a site that has another QEMU than the VM had. */
+/* Replaces a machine type that no node supports, so that a replica or backup can start at a site with a
+ * different QEMU version. */
 static int replace_missing(struct call *c, struct domain_vm *d, const struct reports *r, const char *had)
 {
     char type[OFFER_SIZE];
@@ -132,7 +133,7 @@ int features_set_machine(struct call *c, struct domain *d, const char *value)
     return machine_set(d->tree, type) ? 0 : err_set(c->err, RC_NO_MEMORY, "out of memory");
 }
 
-/* ---- what is missing ---- */
+/* ---- missing features ---- */
 
 void features_tell(struct call *c, struct domain_vm *d)
 {

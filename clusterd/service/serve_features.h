@@ -5,14 +5,16 @@
 #include "domain/admit.h"
 #include "service/handler.h"
 
-/* Replaces a new VM's machine type alias with the newest type that all nodes have. A replica or backup (the
- * request has `saved`) gets that type only if no node has its own. A running or saved VM keeps its type. */
+/* Replaces a new VM's machine type alias with the newest type that all nodes support. A replica or backup
+ * (the request has `saved`) gets that type only if no node supports its current type. A running or saved
+ * VM keeps its type. */
 int features_resolve_machine(struct call *c, struct domain_vm *d);
-/* `vm set VM machine=VALUE`. Changes the tree; the caller calls domain_renew(). */
+/* Implements `vm set VM machine=VALUE`. Changes the XML tree; the caller must call domain_renew(). */
 int features_set_machine(struct call *c, struct domain *d, const char *value);
 /* Adds a line to d->adapted for each feature that some nodes lack. */
 void features_tell(struct call *c, struct domain_vm *d);
-/* Puts the same into the vm-add event, so that the first start need not wait for the nodes' own checks. */
+/* Adds each node's missing features to the vm-add event, so that the first start need not wait for the
+ * nodes' own checks. */
 int features_fill(struct call *c, const struct domain *d);
 
 #endif

@@ -1,4 +1,4 @@
-/* serve_fence.c - fence devices. */
+/* serve_fence.c - handles the `fence` requests. */
 #include "service/handler.h"
 
 #include <string.h>
@@ -16,8 +16,8 @@ static int q_fence_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* S3: a second device of a node is needed as well, or instead: two that are needed, and taken for either,
- * would leave it running. So that is for the operator to say. */
+/* Requires --level for a node's second fence device, because only the operator knows whether both devices
+ * are needed. Treating two required devices as alternatives would leave the node running (S3). */
 static int check_level(struct call *c)
 {
     const struct state *s = c->view.s;

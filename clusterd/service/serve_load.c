@@ -1,4 +1,4 @@
-/* serve_load.c - load, balancing, power saving, and what placement would do. */
+/* serve_load.c - handles requests for load, balancing, power saving and placement forecasts. */
 #include "service/handler.h"
 
 #include "core/explain/outlook.h"
@@ -48,7 +48,7 @@ static struct json_object *all_loads(const struct view *v)
     return o;
 }
 
-/* The half hours that have samples, the oldest first. */
+/* Lists the half-hour averages that have samples, oldest first. */
 static struct json_object *history_of(const struct loads *l, const struct load_series *series, bool of_node)
 {
     struct json_object *list = json_object_new_array();
@@ -129,10 +129,10 @@ static int c_node_sleep(struct call *c, struct json_object **result)
     char why[TEXT_SIZE];
 
     (void)result;
-    if (s->level < LOAD_LEVEL) { /* A13: an older node would take it for a plain drain */
+    if (s->level < LOAD_LEVEL) { /* an older node would treat it as a plain drain (A13) */
         return refuse_level(c->err, "node sleep", LOAD_LEVEL, s->level);
     }
-    /* The core refuses the other cases with better reasons. */
+    /* The core refuses the remaining cases, with more specific errors. */
     if (c->view.quorate && s->opt.power_saving != OPTIMIZE_OFF && n->state == NODE_ONLINE &&
         n->mode == MODE_ACTIVE && !power_may_sleep(s, &c->view.world, n, why)) {
         return err_set(c->err, RC_REFUSED, "%s", why);

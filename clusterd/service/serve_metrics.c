@@ -1,10 +1,10 @@
 /*
- * serve_metrics.c - what monitoring asks for: families of samples, which clusterctl prints as Prometheus
- * reads them (docs/monitoring.md).
+ * serve_metrics.c - builds the metric families that clusterctl prints in Prometheus format
+ * (docs/monitoring.md).
  *
- * Each node tells of itself, and only the coordinator of the rest: a dead node tells nothing, and 64 nodes
- * that tell the same of 8,000 VMs would drown whoever stores it. Counters are of what a node did while it was
- * the coordinator, so their sum is the cluster's.
+ * Each node reports its own metrics, and only the coordinator reports cluster-wide ones. A dead node
+ * cannot report itself, and 64 copies of the metrics of 8,000 VMs would overload the server. Counters
+ * cover only the time when a node was the coordinator, so their sum is the cluster's total.
  */
 #include "core/fence/verify.h"
 #include "core/state_edit.h"
@@ -23,7 +23,7 @@
 
 #define MIB UINT64_C(1048576)
 
-/* The list, and the samples of its last family. */
+/* The list of metric families being built. `samples` belongs to the last family. */
 struct families {
     const struct view *v;
     struct json_object *list, *samples;
@@ -41,7 +41,8 @@ static void family(struct families *f, const char *name, const char *type, const
     append_json(f->list, o);
 }
 
-/* The cluster is a label of each sample, for one Prometheus may watch several. Returns the labels. */
+/* Adds a sample and returns its labels. Every sample has a cluster label, because one Prometheus server
+ * may monitor several clusters. */
 static struct json_object *add(struct families *f, const char *part, struct json_object *value)
 {
     struct json_object *o = json_object_new_object(), *labels = json_object_new_object();
@@ -54,7 +55,7 @@ static struct json_object *add(struct families *f, const char *part, struct json
     return labels;
 }
 
-/* Other labels are pairs of a name and a value; the list ends with a NULL name. */
+/* Adds a sample. The variable arguments are pairs of label name and value, followed by NULL. */
 static __attribute__((sentinel)) void sample(struct families *f, uint64_t value, ...)
 {
     struct json_object *labels = add(f, NULL, json_object_new_int64((int64_t)value));
@@ -74,7 +75,7 @@ static void gauge(struct families *f, const char *name, const char *help, uint64
     sample(f, value, NULL);
 }
 
-/* ---- what each node tells ---- */
+/* ---- metrics of the local node ---- */
 
 static void add_own(struct families *f, bool coordinator)
 {
@@ -103,7 +104,7 @@ static void add_own(struct families *f, bool coordinator)
     free(j);
 }
 
-/* Seconds with their thousandths, and no more digits than that. */
+/* Returns a JSON number of seconds with exactly three decimals. */
 static struct json_object *seconds(uint64_t ms)
 {
     char text[32];
@@ -132,7 +133,7 @@ static void add_times(struct families *f, const char *cause, const struct tally_
     view_put_text(add(f, "_count", json_object_new_int64((int64_t)t->n)), "cause", cause);
 }
 
-/* Also what is 0: an increase is seen only of what was there before. */
+/* Includes counters that are 0, because Prometheus detects an increase only in an existing series. */
 static void add_counters(struct families *f)
 {
     struct tally t;
@@ -163,7 +164,7 @@ static void add_counters(struct families *f)
 
 /* ---- nodes ---- */
 
-/* A number of each node. */
+/* Adds a gauge with one sample per node. */
 static void each_node(struct families *f, const char *name, const char *help,
                       uint64_t (*number)(const struct state *s, const struct node *n))
 {
@@ -177,7 +178,8 @@ static void each_node(struct families *f, const char *name, const char *help,
     }
 }
 
-/* One word of several of each node: a sample for each of them, 1 for the one that is true. */
+/* Adds a gauge with one sample per node and possible value in `words`: 1 for the node's current value,
+ * otherwise 0. */
 static void each_node_word(struct families *f, const char *name, const char *label, const char *help,
                            const char *const *words,
                            const char *(*word)(const struct state *s, const struct node *n))
@@ -258,7 +260,8 @@ static void add_nodes(struct families *f)
 
 /* ---- VMs ---- */
 
-/* Nodes whose VMs run on as they were seen last: the host is there, though its clusterd may be away. */
+/* Returns the nodes whose host is known to be up, even if its clusterd is down. Their VMs are assumed to
+ * be in the last reported state. */
 static node_set nodes_there(const struct state *s)
 {
     node_set set = 0;
@@ -320,8 +323,8 @@ static void add_vms(struct families *f)
 /* ---- load ---- */
 
 static const struct {
-    const char *of_node, *of_vm; /* of_vm may be NULL */
-    uint64_t bytes;              /* in one unit of the figure; 0: it has no unit */
+    const char *of_node, *of_vm; /* metric names; of_vm may be NULL */
+    uint64_t bytes;              /* bytes per unit; 0 if the figure is not a size */
     const char *help;
 } load_families[LOAD_FIGURES] = {
     [LOAD_CPU] = {"clusterd_node_load_cpus", "clusterd_vm_load_cpus", 0, "Average number of CPUs in use."},
@@ -338,7 +341,7 @@ static const struct {
                       "Average rate of VM network traffic in both directions."},
 };
 
-/* The family begins with its first sample. */
+/* Adds a load sample. The first sample creates the family and sets *name to NULL. */
 static void add_load(struct families *f, const char **name, enum load_figure figure,
                      const struct load_series *series, const char *label, const char *subject)
 {
@@ -372,7 +375,8 @@ static void add_node_loads(struct families *f)
     }
 }
 
-/* Five samples for each of 8,000 VMs would be too much for one node, so each has those of its own VMs. */
+/* Each node reports the load of only its own VMs, because five samples for each of 8,000 VMs would be too
+ * many for one node. */
 static void add_vm_loads(struct families *f)
 {
     unsigned n;
@@ -392,7 +396,7 @@ static void add_vm_loads(struct families *f)
 
 /* ---- volumes, fence devices, operations ---- */
 
-/* A number of each volume. online: the nodes whose clusterd takes part. */
+/* Adds a gauge with one sample per volume. The callback also receives the set of online nodes. */
 static void each_volume(struct families *f, const char *name, const char *help,
                         uint64_t (*number)(const struct volume *vol, node_set online))
 {
@@ -420,7 +424,7 @@ static uint64_t free_of(const struct volume *vol, node_set online)
 static uint64_t low_of(const struct volume *vol, node_set online)
 {
     (void)online;
-    return volume_has_files(vol) ? volume_low_bytes(vol->size_bytes) : 0; /* devices are given away whole */
+    return volume_has_files(vol) ? volume_low_bytes(vol->size_bytes) : 0; /* devices are allocated whole */
 }
 
 static uint64_t nodes_of(const struct volume *vol, node_set online)

@@ -1,4 +1,4 @@
-/* serve_network.c - networks with roles. */
+/* serve_network.c - handles the `network` requests. */
 #include "service/view_network.h"
 
 static int q_network_list(struct call *c, struct json_object **result)

@@ -1,4 +1,4 @@
-/* serve_node.c - nodes. */
+/* serve_node.c - handles the `node` requests. */
 #include "service/handler.h"
 
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include "adapters/corosync/nodelist.h"
 
 #define URI_SIZE 512
-#define HOST_MS  24000 /* clusterctl waits for an answer a little longer */
+#define HOST_MS  24000 /* slightly shorter than clusterctl's own timeout */
 
 static int q_node_list(struct call *c, struct json_object **result)
 {
@@ -51,9 +51,9 @@ static int c_node(struct call *c, struct json_object **result)
 }
 
 /*
- * The lowest that no node has, nor had as long as there are others: corosync refuses another address for an
- * id that it still knows ("it must be deleted and recreated"), and with it the whole list. Or what the
- * operator has chosen.
+ * Returns the ID that the operator chose, or else the lowest free ID, preferring one that was never used.
+ * corosync rejects the whole node list if an ID that it still knows has a new address ("it must be deleted
+ * and recreated").
  */
 static uint32_t id_to_add(const struct call *c)
 {
@@ -68,8 +68,8 @@ static uint32_t id_to_add(const struct call *c)
     return (uint32_t)arg_number(c, "id", fresh != 0 ? fresh : free);
 }
 
-/* Every node writes them into its corosync.conf: with some that corosync refuses none would start any more.
- */
+/* Checks that corosync will accept the addresses. Every node writes them to its corosync.conf, so invalid
+ * addresses would keep corosync from starting on all nodes. */
 static int check_addresses(struct call *c)
 {
     const char *addresses = arg_text(c, "address"), *wrong = nodelist_refuses(addresses, "");
@@ -92,7 +92,8 @@ static int check_addresses(struct call *c)
     return 0;
 }
 
-/* A9: who could not be told of the new node, though the state has it as online. */
+/* Refuses to add a node while some host could not update its corosync.conf, even if the state shows that
+ * host as online (A9). */
 static int check_daemons(struct call *c)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -168,7 +169,8 @@ static int c_node_remove(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* The template with the node's name in place of its %s. False: it has none, or is too long. */
+/* Replaces %s in the template with the node's name. Returns false if there is no %s or the result is too
+ * long. */
 static bool put_name(const char *template, const char *node, char uri[URI_SIZE])
 {
     const char *at = strstr(template, "%s");
@@ -177,8 +179,8 @@ static bool put_name(const char *template, const char *node, char uri[URI_SIZE])
            snprintf(uri, URI_SIZE, "%.*s%s%s", (int)(at - template), template, node, at + 2) < URI_SIZE;
 }
 
-/* How programs of this host reach the node's libvirt: its URI, and the agent that asks it; with `addresses`
- * the agent's action `reach` finds a better URI where there is one. */
+/* Returns the URI of a node's libvirt, as seen from this host, and the agent that connects to it. Given
+ * `addresses`, the agent's `reach` action may find a better URI. */
 static int q_node_libvirt(struct call *c, struct json_object **result)
 {
     const struct node *n = arg_node(c, "node");
@@ -203,7 +205,7 @@ static int q_node_libvirt(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* What `clusterctl validate` asks a node's host. */
+/* Runs the `host` program on a node, for `clusterctl validate`. */
 static int q_node_host(struct call *c, struct json_object **result)
 {
     (void)result;

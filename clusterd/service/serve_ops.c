@@ -1,9 +1,9 @@
-/* serve_ops.c - operations, and the audit trail. */
+/* serve_ops.c - handles the `ops` and `events` requests. */
 #include "service/handler.h"
 
 #include <inttypes.h>
 
-#define EVENTS_LIMIT 500 /* rows of one answer */
+#define EVENTS_LIMIT 500 /* maximum rows per response */
 
 static int q_ops_list(struct call *c, struct json_object **result)
 {
@@ -70,7 +70,7 @@ static int q_events(struct call *c, struct json_object **result)
         json_object_put(list);
         return err_set(c->err, rc, "the event history cannot be read on this node");
     }
-    /* One that was removed has left a trail too. */
+    /* A removed node may still have events, so an unknown name is refused only if there are none. */
     if (f.node != NULL && state_node_by_name(c->view.s, f.node) == NULL && f.after_index == 0 &&
         f.before_index == 0 && json_object_array_length(list) == 0) {
         json_object_put(list);

@@ -1,4 +1,4 @@
-/* serve_plan.c - what a command would do (--dry-run): the same commands, on a copy of the state. */
+/* serve_plan.c - handles --dry-run requests, by applying the command to a copy of the state. */
 #include "service/handler.h"
 
 #include <stdio.h>
@@ -32,7 +32,7 @@ static int plan_disks(struct call *c, struct plan *p, const char *vm)
     return rc;
 }
 
-/* Nothing has to be decided for it: the command itself says what goes where. */
+/* Needs no decisions, because the command alone determines where each disk goes. */
 static int q_plan_storage(struct call *c, struct json_object **result)
 {
     struct json_object *vms = arg_get(c, "vms");
@@ -109,7 +109,7 @@ static int q_plan_drain(struct call *c, struct json_object **result)
     return rc;
 }
 
-/* The encoded state in hexadecimal digits, for trial.h. It contains secrets, so only root may ask. */
+/* Returns the encoded state in hexadecimal, for trial.h. It contains secrets, so only root may request it. */
 static int q_state_copy(struct call *c, struct json_object **result)
 {
     CLEANUP(buf_fini) struct buf state = BUF_INIT;

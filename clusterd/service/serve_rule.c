@@ -1,4 +1,4 @@
-/* serve_rule.c - rules of placement. */
+/* serve_rule.c - handles the `rule` requests, which manage placement rules. */
 #include "service/handler.h"
 
 static int q_rule_list(struct call *c, struct json_object **result)

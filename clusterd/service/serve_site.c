@@ -1,4 +1,4 @@
-/* serve_site.c - other sites, the replicas of VMs there, and what the program that keeps them is to do. */
+/* serve_site.c - handles the `site` and `replica` requests, including those from the replication service. */
 #include "service/handler.h"
 
 #include <stdio.h>
@@ -13,7 +13,7 @@
 
 /* ---- sites ---- */
 
-/* Of the nodes of this cluster, as another one reaches them: corosync's first. */
+/* Adds the addresses at which another site reaches this cluster: each node's first corosync address. */
 static void put_addresses(const struct view *v, struct json_object *o)
 {
     struct json_object *list = json_object_new_array();
@@ -40,13 +40,13 @@ static int q_site_list(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* What stays out of the log. */
+/* Adds an argument under the key `as`, whose "param." prefix keeps the value out of the log. */
 static int fill_secret(struct call *c, const char *arg, const char *as)
 {
     return arg_text(c, arg) == NULL ? 0 : event_put(&c->event, as, arg_text(c, arg));
 }
 
-/* A site that is known keeps its volume. */
+/* Chooses the volume for a site's replicas: the site's current volume, or else the default volume. */
 static int fill_replica_volume(struct call *c)
 {
     const struct site *site = state_site(c->view.s, c->event.subject);
@@ -113,7 +113,7 @@ static int q_replica_show(struct call *c, struct json_object **result)
 static int fill_how(struct call *c)
 {
     static const char *const numbers[] = {"every_ms", "points", "limit", "begin_ms"};
-    static const char *const texts[] = {"hours", "address"}; /* "" takes them back */
+    static const char *const texts[] = {"hours", "address"}; /* "" clears the setting */
     int rc = 0;
 
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0] && rc == 0; i++) {
@@ -166,9 +166,9 @@ static int c_replica_remove(struct call *c, struct json_object **result)
     return fill_subject(c, result);
 }
 
-/* ---- the program that keeps them: agents/replica/protocol/work.h ---- */
+/* ---- requests from the replication service (agents/replica/protocol/work.h) ---- */
 
-/* Whether some VM is replicated there, which it may want for itself (H1). */
+/* Returns true if a VM is replicated to this site, which may therefore request a failover (H1). */
 static bool has_ours(const struct state *s, const struct site *site)
 {
     for (unsigned i = 0; i < s->vms; i++) {
@@ -181,8 +181,9 @@ static bool has_ours(const struct state *s, const struct site *site)
     return false;
 }
 
-/* Somebody may need the room that a copy of a replica takes: a node is gone or is to be emptied, or a VM
- * waits for its start. Those of the lowest priority are such copies themselves, or can wait. */
+/* Returns false if a replica test could take capacity that other VMs need: a node is lost or draining, or
+ * a VM is waiting to start. VMs of the lowest priority are ignored, because they are test copies or can
+ * wait. */
 static bool is_calm(const struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -203,7 +204,8 @@ static bool is_calm(const struct state *s)
     return true;
 }
 
-/* This node starts the copies, one at a time: the first one that has the volume. */
+/* Returns true if this node should run the site's replica tests. Only the lowest online node with the
+ * volume does, so that tests run one at a time. */
 static bool is_to_prove(const struct view *v, const struct site *site, const struct volume *vol)
 {
     node_set earlier = volume_verified(vol) & view_nodes_online(v->s) & (NODE_BIT(v->world.self) - 1);
@@ -230,13 +232,13 @@ static void put_work_site(const struct view *v, const struct site *site, struct 
     append_json(list, o);
 }
 
-/* H1: it is saved, and its memory goes to the other site, too. */
+/* Returns true if the VM is saved and moving to another site, so its saved memory is sent too (H1). */
 static bool takes_memory(const struct vm *vm)
 {
     return vm_goes_to_site(vm) && vm_is_saved(vm);
 }
 
-/* It exists nowhere, and nothing is about to change that, or its files. */
+/* Returns true if the VM is off on all nodes, and nothing is about to start it or change its files. */
 static bool is_at_rest(const struct vm *vm)
 {
     return vm->claims == 0 && vm->job == 0 && vm->op == 0 && vm->unseen == 0 &&
@@ -244,14 +246,15 @@ static bool is_at_rest(const struct vm *vm)
            vm->wanted != WANT_RUNNING;
 }
 
-/* D5: when an exclusive volume is about to be unmounted, this makes the replicator close the disks. */
+/* Returns false once the VM's exclusive volume is about to be unmounted here, which makes the replication
+ * service close the disks (D5). */
 static bool has_disks(const struct view *v, const struct vm *vm)
 {
     return vm_exclusive(v->s, vm) == NULL || (vm_volumes_online(v->s, vm) & NODE_BIT(v->world.self)) != 0;
 }
 
-/* H1: its agent saves it, and waits for the last changes to be at the other site (agents/move/last_cycle.h).
- */
+/* Returns true while this node's agent saves the VM and waits for the last changes to reach the other site
+ * (H1; agents/move/last_cycle.h). */
 static bool is_leaving(const struct view *v, const struct vm *vm)
 {
     const struct job *j = state_job(v->s, vm->job);
@@ -309,7 +312,7 @@ static int q_replica_work(struct call *c, struct json_object **result)
     for (unsigned i = 0; i < s->sites; i++) {
         put_work_site(&c->view, s->site[i], sites);
     }
-    /* Without a quorum another node may run them by now. */
+    /* Without quorum no VMs are listed, because another node may be running them. */
     for (unsigned i = 0; i < s->vms && c->view.quorate; i++) {
         if (s->vm[i]->replica != NULL && vm_replicator(s, s->vm[i]) == c->view.world.self) {
             put_work_vm(&c->view, s->vm[i], vms);
@@ -322,7 +325,7 @@ static int q_replica_work(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* For `vm backup`, which runs on this node. */
+/* Returns the scratch directory for `vm backup`, which runs on this node. */
 static int q_replica_scratch(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
@@ -371,7 +374,8 @@ static int c_replica_report(struct call *c, struct json_object **result)
     return rc != 0 || arg_text(c, "text") == NULL ? rc : event_set_text(&c->event, arg_text(c, "text"));
 }
 
-/* vm NULL: only whether this cluster can take part in a live migration between sites. */
+/* Checks that the VM can migrate live to another site. If vm is NULL, checks only the cluster's feature
+ * level. */
 static int check_live(struct call *c, const struct vm *vm)
 {
     const struct state *s = c->view.s;
@@ -405,7 +409,7 @@ static int q_replica_live(struct call *c, struct json_object **result)
     return rc;
 }
 
-/* H1: the site knows the VM by its UUID. */
+/* The other site identifies the VM by its UUID (H1). */
 static int c_replica_give(struct call *c, struct json_object **result)
 {
     const struct vm *vm = state_vm_by_uuid(c->view.s, arg_text(c, "uuid"));

@@ -1,4 +1,4 @@
-/* serve_storage.c - disks that move to other volumes. */
+/* serve_storage.c - handles requests that move disks to other volumes. */
 #include "service/handler.h"
 
 #include <inttypes.h>
@@ -11,9 +11,9 @@
 #include "core/state_edit.h"
 #include "domain/domain.h"
 
-/* ---- which files are meant ---- */
+/* ---- selecting disks and targets ---- */
 
-/* "vda, vdb": the disks of the domain that are the cluster's. */
+/* Lists the VM's disks that are on cluster volumes, such as "vda, vdb". */
 static void name_disks(const struct vm *vm, const struct domain *d, char *out, size_t size)
 {
     size_t len = 0;
@@ -26,8 +26,8 @@ static void name_disks(const struct vm *vm, const struct domain *d, char *out, s
     }
 }
 
-/* The image of that disk, and those below it that are the VM's alone: a template that others read, too, stays
- * where it is. */
+/* Adds the disk's image and its backing files to the event. A backing file that other VMs also use, such
+ * as a template, is not moved. */
 static int fill_disk(struct call *c, const struct vm *vm, const struct domain *d, const char *target)
 {
     char known[160];
@@ -54,7 +54,7 @@ static int fill_disk(struct call *c, const struct vm *vm, const struct domain *d
     return rc;
 }
 
-/* A volume that disks go to, with how much they need there, where the client has said it. */
+/* Adds a target volume to the event, with the space needed there if the client measured it. */
 static int fill_volume(struct call *c, const char *name)
 {
     struct json_object *bytes;
@@ -70,7 +70,7 @@ static int check_volume(struct call *c, const char *name)
     return state_volume(c->view.s, name) != NULL ? 0 : refuse_unknown(c, "volume", name);
 }
 
-/* "VOLUME", or "VOLUME:DEVICE" for an existing disk. DEVICE may include the volume's source. */
+/* Parses "VOLUME", or "VOLUME:DEVICE" for an existing disk. DEVICE may include the volume's source. */
 static int fill_target(struct call *c, const char *text)
 {
     const char *device = strchr(text, ':');
@@ -97,7 +97,7 @@ static int fill_target(struct call *c, const char *text)
     return rc != 0 ? rc : event_putf(&c->event, "target", "%s/%s", v->path, device);
 }
 
-/* "vda=fast": one volume after the other, with the disks that go there. */
+/* For each pair such as "vda=fast", adds the target volume followed by the disk's files. */
 static int fill_disks(struct call *c, const struct vm *vm, struct json_object *disks)
 {
     struct domain d;
@@ -117,7 +117,8 @@ static int fill_disks(struct call *c, const struct vm *vm, struct json_object *d
     return rc;
 }
 
-/* None at all is one that no disk reaches: without any, the volume's or the cluster's would count. */
+/* A limit of 0 (unlimited) is stored as an unreachably high rate, because without a limit the volume's or
+ * cluster's limit would apply. */
 static int fill_limit(struct call *c)
 {
     uint64_t limit = arg_number(c, "limit", 0);

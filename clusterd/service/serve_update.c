@@ -1,4 +1,4 @@
-/* serve_update.c - the command that begins a rolling update, and its plan. */
+/* serve_update.c - handles the request that starts a rolling update, and its dry run. */
 #include "service/handler.h"
 
 #include <stdio.h>
@@ -40,7 +40,7 @@ int fill_start_time(struct call *c)
     if (arg_get(c, "at_ms") == NULL) {
         return 0;
     }
-    if (c->view.s->level < ROLLING_LEVEL) { /* an older coordinator would drain the node at once */
+    if (c->view.s->level < ROLLING_LEVEL) { /* an older coordinator would drain the node immediately */
         return refuse_level(c->err, "--at", ROLLING_LEVEL, c->view.s->level);
     }
     if (arg_number(c, "at_ms", 0) / 1000 + 60 < (uint64_t)time(NULL)) {
@@ -82,7 +82,7 @@ static int c_update(struct call *c, struct json_object **result)
     return rc != 0 ? rc : check_event_size(c);
 }
 
-/* ---- the plan: the drains are played one after the other on a copy of the state ---- */
+/* ---- the dry run: simulates one drain after another on a copy of the state ---- */
 
 struct planning {
     const struct view *view;
@@ -122,7 +122,7 @@ static void add_move(void *ctx, const struct rolling_move *m)
     p->count += op_row(m->kind)->moves;
 }
 
-/* The VMs of the rows from `first` on arrive. */
+/* Moves the VMs in the rows from `first` onwards to their target nodes, in the copy of the state. */
 static void move_vms(struct planning *p, size_t first)
 {
     for (size_t i = first; i < list_length(p->moves); i++) {
@@ -170,7 +170,7 @@ static int plan_host(struct planning *p, const struct world *w, struct json_obje
     return rc;
 }
 
-/* What one more failure would do while the largest of these hosts is out of service. */
+/* Lists the risks of a further node failure while the largest of these hosts is out of service. */
 static struct json_object *risks(const struct view *v, node_set hosts)
 {
     struct json_object *list = json_object_new_array();

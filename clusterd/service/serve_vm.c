@@ -1,4 +1,4 @@
-/* serve_vm.c - virtual machines. */
+/* serve_vm.c - handles the `vm` requests. */
 #include "service/handler.h"
 
 #include <inttypes.h>
@@ -51,7 +51,8 @@ static int q_vm_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* D10: what a client needs to check the disks of a VM that it is about to add, perhaps again. */
+/* Returns the image records that a client needs to check a VM's disks before adding it. The VM may have
+ * been in the cluster before (D10). */
 static int q_vm_images(struct call *c, struct json_object **result)
 {
     const struct state *s = c->view.s;
@@ -85,7 +86,7 @@ _Static_assert(ADMIT_XML_MAX <= EVENT_TEXT_MAX && ADMIT_PATH_SIZE <= PATH_SIZE &
                    ADMIT_DISKS_MAX <= DISKS_MAX && ADMIT_NETWORKS_MAX <= NETWORKS_MAX,
                "what is admitted fits into the state");
 
-/* S8: the keys that core/guest/shared_disk.c reads. */
+/* Adds the shareable disks to the event, under the keys that core/guest/shared_disk.c reads (S8). */
 static int fill_shared(struct event *e, const struct domain_vm *d, const char *shared, const char *reserved)
 {
     int rc = 0;
@@ -97,7 +98,7 @@ static int fill_shared(struct event *e, const struct domain_vm *d, const char *s
     return rc;
 }
 
-/* The parts of a domain that the core needs, as the pairs that it reads. */
+/* Adds the domain XML to the event, and the parts that the core needs as key-value pairs. */
 static int fill_domain(struct call *c, const struct domain_vm *d)
 {
     struct event *e = &c->event;
@@ -122,7 +123,8 @@ static int fill_domain(struct call *c, const struct domain_vm *d)
                    : fill_pairs(c, "set", "");
 }
 
-/* Only settings may come as pairs of a VM: the event has the domain's own under other keys. */
+/* Checks that `set` holds only valid VM settings, so that it cannot override the event's keys for the
+ * domain. */
 static int check_settings(struct call *c, struct err *err)
 {
     struct vm_settings scratch;
@@ -144,7 +146,8 @@ static int check_settings(struct call *c, struct err *err)
     return rc;
 }
 
-/* S8: QEMU's image locks would refuse the second writer, at the worst time. */
+/* Refuses a disk that another VM writes to (S8). Otherwise QEMU's image locks would reject the second VM
+ * only when it starts. */
 static int check_disk(const struct call *c, const char *name, const struct domain_path *disk, struct err *err)
 {
     const struct state *s = c->view.s;
@@ -159,7 +162,7 @@ static int check_disk(const struct call *c, const char *name, const struct domai
     for (unsigned v = 0; v < s->vms; v++) {
         const struct vm *vm = s->vm[v];
 
-        bool has = disks_have(vm->disk, vm->disks, path) || /* now, or from its next start on */
+        bool has = disks_have(vm->disk, vm->disks, path) || /* now, or after its next start */
                    (vm->next != NULL && disks_have(vm->next->disk, vm->next->disks, path));
 
         if (strcmp(vm->name, name) != 0 && has && !(disk->shared && vm_will_share(vm, path))) {
@@ -173,7 +176,7 @@ static int check_disk(const struct call *c, const char *name, const struct domai
     return 0;
 }
 
-/* Its owner's word stands among the settings that come with it. */
+/* Returns true if the request's settings include host_cache=accept. */
 static bool accepts_host_cache(const struct call *c)
 {
     struct json_object *set = arg_get(c, "set"), *word;
@@ -182,7 +185,8 @@ static bool accepts_host_cache(const struct call *c)
            strcmp(json_object_get_string(word), "accept") == 0;
 }
 
-/* The cluster, as far as a new domain has to fit into it; admission_fini() in any case. */
+/* Collects the cluster's volumes and VMs, against which a new domain is checked. Call admission_fini()
+ * even after a failure. */
 static int admission_init(struct admission *in, const struct call *c)
 {
     const struct state *s = c->view.s;
@@ -224,7 +228,8 @@ static void admission_fini(struct admission *in)
 #define SUMMARIES      65536
 #define SUMMARY_PROBES 8
 
-/* Cached by the definition's hash, so that adding a VM does not read the XML of all others. */
+/* Returns a summary of the definition's MAC addresses. It is cached by the definition's hash, so that
+ * adding a VM does not scan the XML of all other VMs. */
 static uint64_t summary_of(const char *xml, struct hash xml_hash)
 {
     static struct {
@@ -244,7 +249,8 @@ static uint64_t summary_of(const char *xml, struct hash xml_hash)
     return cache[at].summary;
 }
 
-/* Compares the VM only with those that may share a MAC address or a disk with it. */
+/* Adds warnings about the definition. Compares it only with VMs that may share a MAC address or a disk
+ * with it. */
 static void warn(const struct call *c, struct domain_vm *d, const struct admission *in)
 {
     const struct state *s = c->view.s;
@@ -271,7 +277,8 @@ static void warn(const struct call *c, struct domain_vm *d, const struct admissi
     free((void *)other);
 }
 
-/* A VM keeps its name; and what it had before it was refused, it may have. */
+/* Checks an edited definition. The name must not change. Unsupported devices are refused only if the edit
+ * adds more of them. */
 static void check_edited(struct call *c, const struct domain_vm *d, const struct vm *of)
 {
     struct errs was = {.n = 0}, is = {.n = 0};
@@ -293,7 +300,8 @@ static void check_edited(struct call *c, const struct domain_vm *d, const struct
     }
 }
 
-/* All that is in the way goes to c->all. of: the VM whose definition it is to be; NULL: a new one's. */
+/* Validates a domain XML, and collects all errors in c->all. `of` is the VM being edited, or NULL for a
+ * new VM. */
 static int admit(struct call *c, struct domain_vm *d, const struct admission *in, const struct vm *of,
                  const char *xml, size_t len)
 {
@@ -325,7 +333,7 @@ static int admit(struct call *c, struct domain_vm *d, const struct admission *in
     return rc;
 }
 
-/* What of it only some hosts may have is named behind what was adapted. */
+/* Appends notes to d->adapted about resources that only some hosts may have. */
 static int tell_needs(struct call *c, const struct admission *in, struct domain_vm *d)
 {
     struct domain_needs needs;
@@ -336,7 +344,8 @@ static int tell_needs(struct call *c, const struct admission *in, struct domain_
     return rc != 0 ? err_set(c->err, rc, "out of memory") : 0;
 }
 
-/* Pairs of the event that are about the definition for later; a long text stands in several. */
+/* Adds the definition for later starts to the event, under "next." keys. Long XML is split over several
+ * pairs. */
 static int fill_later(struct event *e, const struct domain_vm *d)
 {
     char part[EVENT_VALUE_MAX + 1];
@@ -357,8 +366,8 @@ static int fill_later(struct event *e, const struct domain_vm *d)
     return rc;
 }
 
-/* By the first of virt-install's two documents the VM is installed; d, the last, is for all starts from then
- * on. */
+/* Handles virt-install's two documents. The first installs the VM; the second, `d`, is used for all later
+ * starts. */
 static int fill_install(struct call *c, const struct domain_vm *d, struct admission in, const char *xml,
                         size_t len)
 {
@@ -425,8 +434,9 @@ static int c_vm_add(struct call *c, struct json_object **result)
     return rc != 0 || arg_number(c, "saved", 0) == 0 ? rc : fill_number(c, "saved");
 }
 
-/* Room is kept for nodes that may be lost. Where it is gone already, say because one is lost, a start is not
- * refused: status names that. */
+/* Returns true if starting the VM would use capacity reserved by the option spare_nodes. If that reserve
+ * is already gone, for example after a node loss, the start is allowed and the status reports the
+ * shortage. */
 static bool takes_spare(const struct call *c, const struct state *s)
 {
     const struct vm *vm = state_vm(s, c->event.subject);
@@ -473,7 +483,7 @@ static int c_vm_move(struct call *c, struct json_object **result)
 
     (void)fill_subject(c, result);
     c->event.to = to ? to->id : 0;
-    c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0; /* H2 */
+    c->event.flags = arg_flag(c, "force") ? EVF_FORCE : 0; /* overrides the replica site check (H2) */
     if (c->event.kind == EV_CMD_VM_START && check_spare(c) != 0) {
         return c->err->rc;
     }
@@ -488,7 +498,7 @@ static int c_vm_move(struct call *c, struct json_object **result)
     return fill_word(c, "mode");
 }
 
-/* To a host outside of the cluster. */
+/* Handles a migration to an external host. */
 static int c_vm_leave(struct call *c, struct json_object **result)
 {
     int rc;

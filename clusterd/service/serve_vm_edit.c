@@ -1,4 +1,4 @@
-/* serve_vm_edit.c - a VM's settings, and its definition. */
+/* serve_vm_edit.c - handles `vm edit` and `vm set`, which change a VM's definition and settings. */
 #include "service/handler.h"
 
 #include <stdlib.h>
@@ -9,9 +9,9 @@
 #include "domain/size.h"
 #include "service/serve_features.h"
 
-/* ---- another definition ---- */
+/* ---- editing the definition ---- */
 
-/* What differs from the definition that the VM has now, for people. */
+/* Lists the differences between the old and the new domain XML, as readable text. */
 static void list_changes(const char *was, const char *is, struct change_list *list)
 {
     struct domain_changes *all = calloc(1, sizeof *all);
@@ -30,7 +30,7 @@ static void list_changes(const char *was, const char *is, struct change_list *li
     free(all);
 }
 
-/* was: hash of the definition that xml was made from. */
+/* `was` is the hash of the definition that `xml` was derived from. */
 static int fill_edit(struct call *c, const struct vm *vm, const char *xml, size_t len, const char *was)
 {
     struct change_list list = {.more = 0};
@@ -60,7 +60,7 @@ static int c_vm_edit(struct call *c, struct json_object **result)
 
 /* ---- settings ---- */
 
-/* A setting that is the definition's. */
+/* Applies a setting that is stored in the domain XML: memory, cpus or machine. */
 static int set_in_domain(struct call *c, struct domain *d, const char *key, const char *value)
 {
     bool memory = strcmp(key, "memory") == 0;
@@ -82,7 +82,8 @@ static int set_in_domain(struct call *c, struct domain *d, const char *key, cons
     return memory ? domain_set_memory(d, n, c->err) : domain_set_cpus(d, (uint32_t)n, c->err);
 }
 
-/* Takes the keys that are part of the domain XML out of `set`. The others are settings of the cluster. */
+/* Removes the keys that belong to the domain XML from `set`, and applies them as an edit. The remaining
+ * keys are the VM's cluster settings. */
 static int set_definition(struct call *c, const struct vm *vm, struct json_object *set)
 {
     static const char *const keys[] = {"memory", "cpus", "machine"};

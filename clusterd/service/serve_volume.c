@@ -1,4 +1,4 @@
-/* serve_volume.c - shared volumes. */
+/* serve_volume.c - handles the `volume` requests. */
 #include "service/handler.h"
 
 #include <string.h>
@@ -23,7 +23,8 @@ static int q_volume_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-/* ".." and "//" would make one directory two volumes, or a volume of the cluster's own files. */
+/* Accepts only a normalized absolute path. With ".." or "//", one directory could become two volumes, or a
+ * volume could cover the cluster's own files. */
 static bool path_clean(const char *path)
 {
     size_t len = strlen(path);
@@ -33,7 +34,7 @@ static bool path_clean(const char *path)
            (len < 3 || strcmp(path + len - 3, "/..") != 0) && strcmp(path + len - 2, "/.") != 0;
 }
 
-/* As libvirt writes it. */
+/* Adds the secret's UUID to the event, in libvirt's canonical form. */
 static int fill_secret(struct call *c)
 {
     const char *given = arg_text(c, "secret");
@@ -47,7 +48,7 @@ static int fill_secret(struct call *c)
     return RC_USAGE;
 }
 
-/* D5: the agents' names and their parameters, a line each (common/ocf_agents.h). */
+/* Adds the names and parameters of an exclusive volume's agents, one per line (D5; common/ocf_agents.h). */
 static int fill_agents(struct call *c)
 {
     struct json_object *words = arg_get(c, "agents");

@@ -1,4 +1,4 @@
-/* serve_witness.c - where the disk witness is (A12). `quorum` shows it. */
+/* serve_witness.c - handles requests to add and remove the disk witness (A12). `quorum` shows its status. */
 #include "service/handler.h"
 
 #include <stdlib.h>
@@ -23,7 +23,8 @@ static int c_witness_add(struct call *c, struct json_object **result)
     return fill_word(c, "path");
 }
 
-/* A9: without its vote those who are here would be no majority, so the journal would keep it. */
+/* Returns true if the present nodes have no majority without the witness. The journal would then not
+ * remove its vote (A9). */
 static bool is_needed(const struct view *v)
 {
     struct journal_status *j = calloc(1, sizeof *j);

@@ -23,8 +23,8 @@ static void note_disks(struct trial *t, const struct vm *vm)
     }
 }
 
-/* Takes the state over. Commands come from its first node, because the core accepts them only from members.
- */
+/* Takes ownership of the state. Commands pose as its first node's, because the core accepts them only from
+ * members. */
 static struct trial *trial_new(struct state *s, const char *volume_dir)
 {
     struct trial *t = s != NULL ? calloc(1, sizeof *t) : NULL;
@@ -95,7 +95,7 @@ void trial_free(struct trial *t)
     }
 }
 
-/* The cluster completes the removal of a witness within moments, unless it has to wait for a node. */
+/* Completes a pending witness removal, as the real cluster would, unless a node is offline. */
 static void settle_witness(struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {

@@ -1,4 +1,4 @@
-/* view.c - the cluster as a whole as documents: its status, votes, options, events. */
+/* view.c - builds the cluster-wide JSON documents: status, votes, options and events. */
 #include "service/address.h"
 #include "service/view_impl.h"
 #include "service/view_load.h"
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Why not, and by how much. */
+/* Appends the vote counts to the reason why there is no quorum. */
 static void add_arithmetic(struct view *v)
 {
     struct journal_status *j = calloc(1, sizeof *j);
@@ -16,7 +16,8 @@ static void add_arithmetic(struct view *v)
 
     if (j != NULL && v->journal != NULL) {
         journal_status(v->journal, j);
-        if (j->present_votes < j->quorum && j->votes > 0) { /* else it is not the votes that are missing */
+        if (j->present_votes < j->quorum &&
+            j->votes > 0) { /* otherwise quorum is missing for another reason */
             (void)snprintf(v->problem + len, sizeof v->problem - len,
                            " (%u of %u votes are present, %u are needed)", j->present_votes, j->votes,
                            j->quorum);
@@ -39,7 +40,8 @@ void view_init(struct view *v, const struct shell *sh)
     }
 }
 
-/* N4: who has paused high availability, since when and until when; nulls while it is armed. */
+/* Adds who paused high availability, since when and until when (N4). The values are null while the cluster
+ * is armed. */
 static void put_disarmed(struct json_object *o, const struct disarm *p)
 {
     bool paused = p->index != 0;
@@ -52,7 +54,7 @@ static void put_disarmed(struct json_object *o, const struct disarm *p)
 
 #define STAYS_DOWN "failed VMs are not restarted"
 
-/* How many more votes may be lost, and the same as a sentence. */
+/* Adds how many more votes the cluster can lose, as a number and as a sentence. */
 static void put_outlook(struct json_object *o, const struct view *v, unsigned present, unsigned needed)
 {
     const char *paused = v->s->disarm.index != 0 ? "; high availability is paused, so " STAYS_DOWN : "";

@@ -1,4 +1,4 @@
-/* view_alert.c - alerts, and those that do not get through. */
+/* view_alert.c - builds the JSON documents for alerts, and reports alerts that cannot deliver. */
 #include "service/view_impl.h"
 
 #include <stdio.h>

@@ -1,7 +1,8 @@
-/* view_disk_locks.c - whether the locks on block devices and network disks work between the nodes (C7). */
+/* view_disk_locks.c - determines whether locks on block devices and network disks work between nodes (C7). */
 #include "service/view_impl.h"
 
-/* The locks are stored on the directory volumes. On some, such as OCFS2 with o2cb, they stay on one host. */
+/* Returns true if locks work between the two nodes on some volume. The lock files are stored on directory
+ * volumes, and some of those (such as OCFS2 with o2cb) lock only within one host. */
 static bool share_locks(const struct state *s, uint32_t a, uint32_t b)
 {
     for (unsigned i = 0; i < s->volumes; i++) {

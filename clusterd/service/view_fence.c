@@ -6,7 +6,7 @@
 #include "core/fence/verify.h"
 #include "service/view_impl.h"
 
-/* Below FENCE_VERIFY_LEVEL both may be empty: nothing is recorded yet. */
+/* Below FENCE_VERIFY_LEVEL both lists may be empty, because verification is not recorded. */
 void view_put_verified(const struct view *v, const struct fence_device *f, struct json_object *o)
 {
     view_put(o, "verified", view_node_names(v, f->verified));
@@ -50,7 +50,7 @@ static void unverified_problem(const struct view *v, const struct fence_device *
                      failed ? f->error : "");
 }
 
-/* An operator learns it now, and not when a host is lost. */
+/* Reports unusable fence devices early, before a host is lost. */
 void view_fence_problems(const struct view *v, struct json_object *list)
 {
     const char *first = NULL;

@@ -1,4 +1,4 @@
-/* view_guest.c - application checks and lost uplinks, as the status and `explain` show them. */
+/* view_guest.c - shows application checks and lost uplinks in the status and in `explain`. */
 #include "core/guest/guest.h"
 #include "service/view_impl.h"
 

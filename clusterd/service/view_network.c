@@ -6,7 +6,8 @@
 #include "core/network/network.h"
 #include "service/view_impl.h"
 
-/* What a node has there: "up", "down", "missing", or "unknown" before it has said so. */
+/* Returns a node's state in the network: "up", "down", "missing", or "unknown" until the node has
+ * reported. */
 static const char *state_of(const struct network *n, uint32_t id)
 {
     return (n->told & NODE_BIT(id)) == 0 ? "unknown"
@@ -47,7 +48,7 @@ struct json_object *view_networks(const struct view *v)
     return list;
 }
 
-/* Those that are online and have said so. */
+/* Returns the online nodes that have the given state in the network. */
 static node_set in_state(const struct view *v, const struct network *n, const char *state)
 {
     node_set online = view_nodes_online(v->s), set = 0;
@@ -58,7 +59,7 @@ static node_set in_state(const struct view *v, const struct network *n, const ch
     return set;
 }
 
-/* REQ-F8: what the nodes risk without the network. */
+/* Describes the consequences of losing a network with these roles (REQ-F8). */
 static void say_risks(uint32_t roles, char out[TEXT_SIZE])
 {
     static const struct {

@@ -1,6 +1,4 @@
-/*
- * view_network.h - networks: their commands' handlers, and what is seen of them.
- */
+/* view_network.h - declares the request handlers, JSON documents and problems of networks. */
 #ifndef CLUSTERD_SERVICE_VIEW_NETWORK_H
 #define CLUSTERD_SERVICE_VIEW_NETWORK_H
 
@@ -9,7 +7,7 @@
 extern const struct handler network_handlers[]; /* serve_network.c */
 
 struct json_object *view_networks(const struct view *v);
-/* A link is down, or a node lacks a network for migrations. */
+/* Reports networks whose link is down, and migration networks in which a node has no address. */
 void view_network_problems(const struct view *v, struct json_object *list);
 
 #endif

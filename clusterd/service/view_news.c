@@ -1,9 +1,10 @@
 /*
- * view_news.c - the status for those who have it already: nothing while nothing has changed, and of VMs only
- * those that may have. All else is small.
+ * view_news.c - builds incremental status updates. A client gets nothing if nothing has changed, and
+ * otherwise only the VMs that may have changed. The rest of the status is small and is sent in full.
  *
- * A stamp says what somebody has: the entry of the journal up to which the state was shown, "TERM.INDEX", and
- * a hash of all else that a status shows. Two states of one term and index are the same (A1).
+ * A stamp identifies the status that a client has: "TERM.INDEX" of the last applied journal entry, and a
+ * hash of everything else that the status shows. Two states with the same term and index are identical
+ * (A1).
  */
 #include "service/view_impl.h"
 #include "service/view_load.h"
@@ -22,7 +23,7 @@ static void add(struct hash *h, const void *data, size_t len)
     *h = hash_bytes(*h, data, len);
 }
 
-/* With its end, so that two texts are not one. NULL is none. */
+/* Hashes the terminating NUL too, so that adjacent strings stay distinct. NULL adds nothing. */
 static void add_text(struct hash *h, const char *text)
 {
     add(h, text ? text : "", text ? strlen(text) + 1 : 0);
@@ -47,7 +48,7 @@ static void add_votes(struct hash *h, const struct journal *journal)
     free(j);
 }
 
-/* As it is printed: of a hundred parts. */
+/* Hashes the progress in whole percent, as it is printed. */
 static void add_progress(struct hash *h, const struct shell *sh, const struct op *op)
 {
     uint64_t remaining = 0, total = 0, rate = 0;
@@ -60,7 +61,7 @@ static void add_progress(struct hash *h, const struct shell *sh, const struct op
     }
 }
 
-/* What problems and operations have that no entry of the journal says. */
+/* Hashes the data for problems and operations that does not come from the journal. */
 static void add_shell(struct hash *h, const struct shell *sh, const struct state *s)
 {
     add_text(h, shell_alarm(sh));
@@ -103,8 +104,8 @@ static void make_stamp(const struct view *v, char out[STAMP_SIZE])
     (void)snprintf(out, STAMP_SIZE, "%" PRIu64 ".%" PRIu64 ".%s", v->s->term, v->s->index, hex);
 }
 
-/* The entry up to which somebody has this state; false: they have none, or that of another term, which may
- * have had other entries. */
+/* Extracts the journal index from a client's stamp. Returns false if there is no valid stamp, or if it is
+ * from another term, whose entries may differ. */
 static bool read_stamp(const struct view *v, const char *stamp, uint64_t *index)
 {
     char *end = NULL;

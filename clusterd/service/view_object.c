@@ -1,4 +1,4 @@
-/* view_object.c - nodes, VMs, volumes, fence devices and rules as documents. */
+/* view_object.c - builds the JSON documents for nodes, VMs, volumes, fence devices and rules. */
 #include "common/secret.h"
 #include "core/volume/default_volume.h"
 #include "core/vm/processor.h"
@@ -125,7 +125,8 @@ static struct json_object *vm_ended(const struct view *v, const struct vm_end *e
     return o;
 }
 
-/* What an owner wants to know beyond where it runs (feature level 3). */
+/* Adds the VM's notices, such as a needed restart, the guest's state and the last unexpected stop (feature
+ * level 3). */
 static void vm_notes(const struct view *v, const struct vm *vm, struct json_object *o)
 {
     char why[TEXT_SIZE], gives[TEXT_SIZE];
@@ -148,7 +149,8 @@ static void vm_notes(const struct view *v, const struct vm *vm, struct json_obje
     view_put_text(o, "tied_why", tied ? why : NULL);
 }
 
-/* Files of it that move, or have moved and are still to be deleted; null: none. */
+/* Lists the VM's files that are being moved or await deletion after a move. Returns NULL if there are
+ * none. */
 static struct json_object *copies(const struct vm_copy *c)
 {
     static const char *const keys[] = {
@@ -238,7 +240,8 @@ node_set volume_missing(const struct state *s, const struct volume *vol)
     return volume_is_exclusive(vol) ? 0 : view_nodes_online(s) & ~volume_verified(vol);
 }
 
-/* C5, C7: between which pairs of nodes the volume's image locks were seen to hold, both ways. */
+/* Returns true if the volume's image locks were verified in both directions between all pairs of online
+ * nodes (C5, C7). */
 static bool locks_proven(const struct volume *vol, node_set online)
 {
     if (online == 0) {
@@ -253,7 +256,7 @@ static bool locks_proven(const struct volume *vol, node_set online)
     return true;
 }
 
-/* D5: what mounts it, a text for each name and parameter. */
+/* Lists the agents that mount an exclusive volume, with one string per name or parameter (D5). */
 static struct json_object *agents_of(const struct view *v, const struct volume *vol)
 {
     struct json_object *list = json_object_new_array();

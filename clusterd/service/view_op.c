@@ -1,4 +1,4 @@
-/* view_op.c - operations as documents. */
+/* view_op.c - builds the JSON documents for operations. */
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "core/state_edit.h"
 #include "shell/base/progress.h"
 
-/* Of so many VMs so many have left. */
+/* Returns the fraction of VMs that have left the volume being drained. */
 static double drained(const struct state *s, const struct op *op)
 {
     const struct volume *vol = state_volume(s, op->subject);
@@ -39,7 +39,7 @@ static struct json_object *progress(const struct view *v, const struct op *op)
     if (op->state == OPS_QUEUED) {
         p = 0.0;
     }
-    /* Two decimals: a text of its own keeps json-c from printing seventeen. */
+    /* Formats two decimals explicitly, because json-c would print seventeen digits. */
     if (p >= 0) {
         char text[16];
 
@@ -49,7 +49,7 @@ static struct json_object *progress(const struct view *v, const struct op *op)
     return NULL;
 }
 
-/* How much it copies, how fast, and when that will be done; nulls where nobody has said it. */
+/* Adds the bytes copied, the rate and the expected end. The values are null until an agent reports them. */
 static void put_bytes(const struct view *v, const struct op *op, struct json_object *o)
 {
     uint64_t remaining = 0, total = 0, rate = 0;
@@ -65,8 +65,7 @@ static void put_bytes(const struct view *v, const struct op *op, struct json_obj
                   known && rate != 0 ? (now.tv_sec + (int64_t)(remaining / rate)) * 1000 : 0);
 }
 
-/* Of a live migration: how often its memory was gone through, what the guest changes meanwhile, and what was
- * done that it ends. */
+/* Adds a migration's memory pass, its dirty page rate, and the steps taken to make it converge. */
 static void put_live(const struct view *v, const struct op *op, struct json_object *o)
 {
     const struct progress_live *live = v->shell != NULL ? shell_progress_live(v->shell, op->id) : NULL;
@@ -94,13 +93,13 @@ static void put_results(const struct op *op, struct json_object *o)
 #undef X
 }
 
-/* The name of what it is about, if that is of this kind. */
+/* Returns the name of the operation's subject if it is of the given kind, otherwise NULL. */
 static const char *name_of(const struct op *op, enum subject subject)
 {
     return op_row(op->kind)->subject == subject ? op->subject : NULL;
 }
 
-/* A drain's or resume's parts: how many VMs it moved and still moves. */
+/* Lists the child operations of a drain or resume. */
 static struct json_object *children(const struct view *v, const struct op *op)
 {
     struct json_object *list = json_object_new_array();
@@ -133,7 +132,7 @@ struct json_object *view_guess(const struct state *s, node_set drained)
     return NULL;
 }
 
-/* Of a drain: when the last of its VMs was to have left. */
+/* Returns the forecast duration. For a drain, that is the time until its last VM has left. */
 static uint32_t foreseen_ms(const struct state *s, const struct op *op)
 {
     uint32_t ms = op->ends_ms;
@@ -144,7 +143,7 @@ static uint32_t foreseen_ms(const struct state *s, const struct op *op)
     return ms;
 }
 
-/* What was foreseen when it began, and what has come of it; nulls where nothing was. */
+/* Adds the forecast and the measured duration and downtime. Unknown values are null. */
 static void put_times(const struct view *v, const struct op *op, struct json_object *o)
 {
     uint32_t ends_ms = foreseen_ms(v->s, op);
@@ -161,7 +160,7 @@ static void put_times(const struct view *v, const struct op *op, struct json_obj
     }
 }
 
-/* The VMs that hold a drain up, and why. */
+/* Lists the VMs that block a drain, with the reasons. */
 static struct json_object *blocked(const struct view *v, const struct op *op, struct waits *waits)
 {
     struct json_object *list = json_object_new_array();
@@ -185,7 +184,7 @@ static struct json_object *blocked(const struct view *v, const struct op *op, st
     return list;
 }
 
-/* What would let VMs leave that a drain cannot move, or could not. */
+/* Lists hints on how to unblock the VMs that a drain cannot move. */
 static struct json_object *remedies(const struct view *v, const struct op *op, struct waits *waits)
 {
     struct json_object *list = json_object_new_array();
@@ -205,7 +204,8 @@ static struct json_object *remedies(const struct view *v, const struct op *op, s
     return list;
 }
 
-/* Its disks have moved, and this has not: a template that other VMs read, too. */
+/* Explains why a VM still uses the volume after its disks have moved, usually because of a template that
+ * other VMs share. */
 static void name_rest(const struct vm *vm, const struct volume *vol, char out[TEXT_SIZE])
 {
     (void)snprintf(out, TEXT_SIZE, "some of the VM's files could not be moved");
@@ -218,7 +218,7 @@ static void name_rest(const struct vm *vm, const struct volume *vol, char out[TE
     }
 }
 
-/* Why a VM has not left a volume: what the last try to move its disks says, or why there was none. */
+/* Explains why a VM has not left a drained volume, from its last storage migration or else its last error. */
 static void stays_why(const struct state *s, const struct vm *vm, const struct op *drain, char out[TEXT_SIZE])
 {
     for (unsigned i = s->ops; i > 0; i--) {
@@ -237,7 +237,7 @@ static void stays_why(const struct state *s, const struct vm *vm, const struct o
                    vm->error[0] != '\0' ? vm->error : "the VM's disks could not be moved");
 }
 
-/* The VMs that the drain of a volume leaves where they are, and why. */
+/* Lists the VMs that a volume drain has left behind, with the reasons. */
 static struct json_object *staying(const struct view *v, const struct op *op)
 {
     struct json_object *list = json_object_new_array();
@@ -267,7 +267,7 @@ static void put_drain(const struct view *v, const struct op *op, struct json_obj
     core_waits_free(waits);
 }
 
-/* What a VM's operation waits for; null while an agent is at work. */
+/* Adds what a VM's operation is waiting for, or null while a job is running. */
 static void put_op_waits(const struct view *v, const struct op *op, struct json_object *o)
 {
     const struct vm *vm = state_vm(v->s, op->subject);

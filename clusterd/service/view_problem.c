@@ -1,5 +1,7 @@
-/* view_problem.c - what is wrong, and what to do about it. view_problem_node.c has that of nodes,
- * view_problem_volume.c that of volumes. */
+/*
+ * view_problem.c - lists the problems that `clusterctl status` reports, each with a hint. Node and volume
+ * problems are in view_problem_node.c and view_problem_volume.c.
+ */
 #include "service/address.h"
 #include "service/view_fence.h"
 #include "service/view_impl.h"
@@ -11,7 +13,7 @@
 #include "common/units.h"
 #include "core/state_edit.h"
 
-/* The journal's own space is reserved, so a full disk shows here first. */
+/* A full disk affects the event history first, because the journal has reserved space. */
 static void trail_problem(const struct view *v, struct json_object *list)
 {
     const char *why = v->shell != NULL ? shell_trail_error(v->shell) : NULL;
@@ -24,7 +26,7 @@ static void trail_problem(const struct view *v, struct json_object *list)
     }
 }
 
-/* A12: each node reaches it by itself, so each tells of its own way there. */
+/* Reports this node's own access to the witness, because each node accesses it separately (A12). */
 static void witness_problem(const struct view *v, struct json_object *list)
 {
     struct journal_witness_status status;
@@ -50,7 +52,7 @@ static void witness_problem(const struct view *v, struct json_object *list)
     }
 }
 
-/* A12: of the others this node sees that they do not write there. */
+/* Reports other nodes that are not writing to the witness (A12). */
 static void far_problem(const struct view *v, struct json_object *list)
 {
     node_set far = view_far_from_witness(v);
@@ -65,7 +67,7 @@ static void far_problem(const struct view *v, struct json_object *list)
     }
 }
 
-/* Better told now than when one of two hosts has crashed. */
+/* Warns about a two-node cluster without a witness, before one of the hosts fails. */
 static void lone_vote_problem(const struct view *v, struct json_object *list)
 {
     char text[200], hint[NAME_SIZE + 64];
@@ -76,7 +78,7 @@ static void lone_vote_problem(const struct view *v, struct json_object *list)
     }
 }
 
-/* S2, L1: corosync's default times grow with the cluster. */
+/* Reports slow failure detection. corosync's default timeouts grow with the number of nodes (S2, L1). */
 static void slow_ring_problem(const struct view *v, struct json_object *list)
 {
     uint32_t ms = v->shell != NULL ? shell_slow_ring_ms(v->shell) : 0;
@@ -91,7 +93,7 @@ static void slow_ring_problem(const struct view *v, struct json_object *list)
     }
 }
 
-/* S2, W5 */
+/* Reports that this node is stopping or pausing its VMs for lack of quorum (S2, W5). */
 static void vms_end_problem(const struct view *v, struct json_object *list)
 {
     const char *what = v->shell != NULL && !v->quorate ? shell_vms_end(v->shell) : NULL;
@@ -104,7 +106,7 @@ static void vms_end_problem(const struct view *v, struct json_object *list)
     }
 }
 
-/* W5: without a watchdog that the others rely on, nothing would reset the host. */
+/* Reports nodes that cannot honor no_quorum=reset, because they have no trusted watchdog (W5). */
 static void unwatched_problem(const struct view *v, struct json_object *list)
 {
     node_set without = 0;
@@ -125,7 +127,8 @@ static void unwatched_problem(const struct view *v, struct json_object *list)
     }
 }
 
-/* A10: the cluster counts its own votes as well, so it goes on. */
+/* Reports an unsafe corosync quorum setting. An existing cluster keeps working, because it counts its own
+ * votes (A10). */
 static void odd_quorum_problem(const struct view *v, struct json_object *list)
 {
     const struct err *odd = v->shell != NULL ? shell_odd_quorum(v->shell) : NULL;
@@ -139,7 +142,7 @@ static void odd_quorum_problem(const struct view *v, struct json_object *list)
     }
 }
 
-/* N4. */
+/* Reports that high availability is paused (N4). */
 static void disarmed_problem(const struct view *v, struct json_object *list)
 {
     const struct disarm *p = &v->s->disarm;
@@ -158,7 +161,7 @@ static void disarmed_problem(const struct view *v, struct json_object *list)
                      p->by[0] ? p->by : "root", since, until[0] ? ", until " : "", until);
 }
 
-/* A13: some nodes can do more than the cluster uses, because others cannot yet. */
+/* Reports nodes whose older version keeps the feature level from rising (A13). */
 static void level_problem(const struct view *v, struct json_object *list)
 {
     node_set old = 0;
@@ -193,7 +196,8 @@ static bool is_leaving(const struct view *v, const struct vm *vm)
     return owner != NULL && owner->mode == MODE_DRAINING;
 }
 
-/* It is not as it is wanted, and nothing is under way. What is on a lost node is that node's problem. */
+/* Returns true if the VM should be running or leaving a drained node, but has no operation in progress. A
+ * VM on a lost node is reported with that node instead. */
 static bool is_amiss(const struct view *v, const struct vm *vm)
 {
     const char *state = vm_state_key(v->s, vm);
@@ -204,7 +208,7 @@ static bool is_amiss(const struct view *v, const struct vm *vm)
             (vm->wanted == WANT_RUNNING && !vm->suspended && strcmp(state, "running") != 0));
 }
 
-/* One that gets there by itself at once has no reason, and is no problem. */
+/* A VM without a waiting reason or an error is about to be handled automatically, so it is not reported. */
 static void amiss_problem(const struct view *v, struct waits *waits, const struct vm *vm,
                           struct json_object *list)
 {
@@ -222,7 +226,8 @@ static void amiss_problem(const struct view *v, struct waits *waits, const struc
     }
 }
 
-/* Better told now than when its host is to be drained, or is lost. */
+/* Returns true if the VM cannot migrate, or can run only on some nodes. This is reported before a drain or
+ * node loss makes it urgent. */
 static bool is_bound(const struct view *v, const struct vm *vm)
 {
     node_set to;
@@ -264,7 +269,8 @@ static void tied_hint(const struct view *v, const struct vm *vm, char hint[TEXT_
     }
 }
 
-/* No node has what the VM needs. If it should be running, that and the cause are one problem. */
+/* Returns true if the VM should be running but no node has what it needs. This is reported as one problem,
+ * together with its cause. */
 static bool is_stranded(const struct view *v, const struct vm *vm)
 {
     node_set to;
@@ -363,7 +369,7 @@ static void vm_problems(const struct view *v, struct json_object *list)
     }
 }
 
-/* Some node is not there yet. */
+/* Returns true if any node is not online. */
 static bool incomplete(const struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -374,7 +380,7 @@ static bool incomplete(const struct state *s)
     return false;
 }
 
-/* A daemon that is here and takes no part, though a node of that name may be shown as offline, or none at
+/* Reports daemons that are reachable but cannot join. The state may show such a node as offline, or not at
  * all. */
 static void stranger_problems(const struct view *v, struct json_object *list)
 {
@@ -410,7 +416,7 @@ struct json_object *view_problems(const struct view *v)
     struct json_object *list = json_object_new_array();
     char names[400];
 
-    if (!v->quorate && v->s->term == 0) { /* it knows of no cluster at all */
+    if (!v->quorate && v->s->term == 0) { /* this node has never been in a cluster */
         const struct err *odd = v->shell != NULL ? shell_odd_quorum(v->shell) : NULL;
 
         view_put_problem(
@@ -430,7 +436,8 @@ struct json_object *view_problems(const struct view *v)
                                   : "to see the votes: clusterctl quorum",
             "no quorum: %s; changes are refused, and this status may be out of date (reachable nodes: %s)",
             v->problem, view_who_answers(v, names));
-    } else if (v->s->startup && v->s->level < 2 && incomplete(v->s)) { /* else: absent_problem() */
+    } else if (v->s->startup && v->s->level < 2 &&
+               incomplete(v->s)) { /* from level 2 on, see absent_problem() */
         view_put_problem(list, PROBLEM_CLUSTER_STARTING, v->cluster,
                          "to see which nodes are missing: clusterctl node list",
                          "the cluster has just started and is waiting for the remaining nodes to join");

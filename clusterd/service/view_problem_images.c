@@ -1,4 +1,4 @@
-/* view_problem_images.c - problems with the image files of a VM (D10, D11). */
+/* view_problem_images.c - reports problems with a VM's disk images (D10, D11). */
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -12,7 +12,7 @@ bool view_start_is_refused(const struct vm *vm)
            (vm->claims == 0 || vm->claim[0].obs == OBS_UNKNOWN);
 }
 
-/* A node has reported as missing the image that was deleted while the VM ran. */
+/* Finds an image that was deleted while the VM ran, and that a node has since reported as missing. */
 static bool find_deleted(const struct vm *vm, struct image_entry *entry)
 {
     const char *at = vm->lacks != 0 ? vm->images.record : NULL;
@@ -77,7 +77,8 @@ static const struct vm *user_of(const struct state *s, const char *path)
     return NULL;
 }
 
-/* Only while the VM runs does its node notice that the overlay was deleted. */
+/* Reports an invalid overlay only while the VM runs, because only then would its node notice that the
+ * overlay was deleted. */
 static void overlay_problem(const struct view *v, const struct vm *vm, struct json_object *list)
 {
     const char *at = vm->claims != 0 ? vm->images.record : NULL;

@@ -1,4 +1,4 @@
-/* view_problem_node.c - what is wrong with nodes. */
+/* view_problem_node.c - reports problems with nodes. */
 #include "common/units.h"
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
@@ -24,11 +24,11 @@ static const char *who_waits(unsigned n, char out[32])
     return out;
 }
 
-/* S3: what a lost node waits for, and what waits for it. */
+/* Reports a lost node: the state of its fencing, and how many VMs are waiting for it (S3). */
 static void unclean_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     bool fencing = strcmp(node_state_key(v->s, n), "fencing") == 0;
-    bool failed = n->fence_tries > 0 && n->error[0] != '\0'; /* an agent may take as long as its device */
+    bool failed = n->fence_tries > 0 && n->error[0] != '\0'; /* shown during a slow retry too */
     unsigned waiting = view_vms_on(v->s, n->id);
     char wait[TEXT_SIZE + 128], hint[200], vms[32];
 
@@ -76,7 +76,7 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
                      wait, who_waits(waiting, vms));
 }
 
-/* Beside whatever else there is to say of it. */
+/* Reports a node that was lost repeatedly, in addition to any problem with its current state. */
 static void unsteady_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     char hint[300];
@@ -91,7 +91,7 @@ static void unsteady_problem(const struct view *v, const struct node *n, struct 
                      n->name, duration_text(v->s->opt.unsteady_window_ms).text);
 }
 
-/* N6: the node has examined its libvirtd. */
+/* Reports an unresponsive libvirtd, with the node's own diagnosis (N6). */
 static void libvirt_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     char outlook[TEXT_SIZE] = "the node is not fenced", hint[300];
@@ -109,7 +109,7 @@ static void libvirt_problem(const struct view *v, const struct node *n, struct j
                      n->libvirt.text, outlook);
 }
 
-/* It is there and cannot do its part. */
+/* Reports a node that is reachable but unhealthy. */
 static void ailing_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     node_set bit = NODE_BIT(n->id);
@@ -142,7 +142,7 @@ static void ailing_problem(const struct view *v, const struct node *n, struct js
                      core_ailment(&v->world, n->id));
 }
 
-/* N2: its clusterd was stopped, and its corosync has followed. */
+/* Reports a node whose clusterd was stopped deliberately, and whose corosync has stopped since (N2). */
 static void gone_down_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     int64_t gone = v->shell != NULL ? shell_gone_ms(v->shell, n->id) : 0;
@@ -161,7 +161,7 @@ static void gone_down_problem(const struct view *v, const struct node *n, struct
         n->name, gone != 0 ? "at " : "", when, then);
 }
 
-/* A16: it is back with the boot in which it was evicted. */
+/* Reports an evicted node that has returned without rebooting (A16). */
 static void evicted_problem(const struct node *n, struct json_object *list)
 {
     view_put_problem(
@@ -172,7 +172,7 @@ static void evicted_problem(const struct node *n, struct json_object *list)
         n->name);
 }
 
-/* VMs that are off count as well: the drain could not give them to another node. */
+/* Reports an incomplete drain. Stopped VMs count too, if the drain could not assign them to another node. */
 static void undrained_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     unsigned left = 0;
@@ -181,7 +181,7 @@ static void undrained_problem(const struct view *v, const struct node *n, struct
     for (unsigned i = 0; i < v->s->vms; i++) {
         left += v->s->vm[i]->owner == n->id || vm_claim(v->s->vm[i], n->id) != NULL;
     }
-    if (left > 0) { /* else the last one is starting elsewhere, and then the node is drained */
+    if (left > 0) { /* otherwise the last VM is starting elsewhere, which completes the drain */
         (void)snprintf(
             hint, sizeof hint,
             "to retry: clusterctl node drain %s; to put the node back in service: clusterctl node resume %s",
@@ -192,7 +192,8 @@ static void undrained_problem(const struct view *v, const struct node *n, struct
     }
 }
 
-/* N1: it has said what it runs; what it waits for is another node. */
+/* Reports a node that cannot finish joining, because node `by` may still be running a fence agent against
+ * it (N1). */
 static void barred_problem(const struct node *n, const struct node *by, struct json_object *list)
 {
     bool lost = by->state == NODE_UNCLEAN;
@@ -212,7 +213,8 @@ static void barred_problem(const struct node *n, const struct node *by, struct j
                      n->name, by->name, lost ? ", which is lost" : "");
 }
 
-/* After a cold start it may be booting; who is there knows better. */
+/* Formats the deadline and the hint for a node that is absent after a cold start. The host may still be
+ * booting, which only an operator can tell. */
 static void awaited(const struct view *v, const struct node *n, char until[64], char hint[200])
 {
     bool fenced = fence_is_possible(v->s, n->id);
@@ -257,14 +259,15 @@ void view_explain_awaited(const struct view *v, node_set nodes, const struct exp
     }
 }
 
-/* N2: it went with the quorum, so nobody has lost it yet, and its state is what it was before. */
+/* Returns true if the node disappeared while there was no quorum. It has not been declared lost yet, so
+ * its state is still online (N2). */
 static bool is_awaited_back(const struct view *v, const struct node *n)
 {
     return v->quorate && n->state == NODE_ONLINE &&
            (v->world.coming & ~v->world.present & NODE_BIT(n->id)) != 0;
 }
 
-/* A9: whom a node that is being added waits for. */
+/* Reports a node whose outdated corosync.conf delays the addition of a new node (A9). */
 static void unlisted_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     char hint[300];
@@ -285,7 +288,8 @@ static void unlisted_problem(const struct view *v, const struct node *n, struct 
     }
 }
 
-/* D7: a volume that VMs of such a node wait for when it is lost; NULL: none. */
+/* Returns a volume that the node uses and that its fence devices do not cover, or NULL. VMs on that volume
+ * cannot restart if the node is lost (D7). */
 static const struct volume *unguarded(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes && fences_of_power(s, node) == 0; i++) {
@@ -298,7 +302,8 @@ static const struct volume *unguarded(const struct state *s, uint32_t node)
     return NULL;
 }
 
-/* D7: nodes of which fence devices prove too little, now or when they are lost. */
+/* Reports nodes that are fenced from their disks, and nodes whose disk fencing does not cover all volumes
+ * (D7). */
 static void disk_problems(const struct view *v, struct json_object *list)
 {
     const struct volume *open = NULL;
@@ -318,7 +323,7 @@ static void disk_problems(const struct view *v, struct json_object *list)
                              "node '%s' was fenced from its disks and cannot use them until it has rebooted",
                              n->name);
         }
-        if (n->armed_ms == 0 && unguarded(v->s, id) != NULL) { /* W2: else its watchdog frees them */
+        if (n->armed_ms == 0 && unguarded(v->s, id) != NULL) { /* a watchdog would allow recovery (W2) */
             open = unguarded(v->s, id);
             nodes |= NODE_BIT(id);
         }
@@ -334,7 +339,7 @@ static void disk_problems(const struct view *v, struct json_object *list)
     }
 }
 
-/* They are renewed years before their end, so there is time to mend it. */
+/* Certificates are renewed years before they expire, so the operator has time to fix a renewal problem. */
 static void certificate_problem(const struct node *n, struct json_object *list)
 {
     view_put_problem(
@@ -374,7 +379,7 @@ static void additional_problems(const struct view *v, const struct node *n, stru
     }
 }
 
-/* The most serious reason why the node is not fully in service, if there is one. */
+/* Reports the most serious reason, if any, why the node is not fully in service. */
 static void state_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     node_set bit = NODE_BIT(n->id);
@@ -419,7 +424,7 @@ static void state_problem(const struct view *v, const struct node *n, struct jso
     }
 }
 
-/* Problems that are reported once, with the names of all online nodes that have them. */
+/* Reports problems that several nodes may share as one problem, with the names of those nodes. */
 static void shared_problems(const struct view *v, struct json_object *list)
 {
     node_set unfenced = 0, full = 0;

@@ -1,4 +1,4 @@
-/* view_problem_volume.c - what is wrong with volumes. */
+/* view_problem_volume.c - reports problems with volumes. */
 #include "service/view_impl.h"
 
 #include "common/units.h"
@@ -8,9 +8,9 @@
 
 #include <stdio.h>
 
-#define VMS_NAMED 3 /* the others are counted */
+#define VMS_NAMED 3 /* further VMs are only counted */
 
-/* Better told now than when VMs pause. Where no VM is, none can. */
+/* Warns about a nearly full volume before its VMs pause. A volume without VMs is not reported. */
 static void low_problem(const struct view *v, const struct volume *vol, struct json_object *list)
 {
     char names[VMS_NAMED * (NAME_SIZE + 2) + 32] = "";
@@ -36,7 +36,7 @@ static void low_problem(const struct view *v, const struct volume *vol, struct j
     }
 }
 
-/* D5 */
+/* Reports an exclusive volume that is mounted on several nodes, or on none (D5). */
 static void exclusive_problem(const struct view *v, const struct volume *vol, struct json_object *list)
 {
     node_set held = vol->held & ~vol->online;
@@ -70,7 +70,8 @@ static void exclusive_problem(const struct view *v, const struct volume *vol, st
     }
 }
 
-/* Suggests a manual fence only if it is possible, and the other nodes would keep quorum. */
+/* Describes the effect of a node's lost access to a volume. Suggests manual fencing only if it is possible
+ * and the other nodes would keep quorum. */
 static void describe_loss(const struct view *v, const struct volume *vol, const struct node *n,
                           char what[TEXT_SIZE], char hint[TEXT_SIZE])
 {
@@ -91,7 +92,7 @@ static void describe_loss(const struct view *v, const struct volume *vol, const 
                 n->name);
 }
 
-/* D8 */
+/* Reports each node that has lost access to the volume (D8). */
 static void loss_problems(const struct view *v, const struct volume *vol, struct json_object *list)
 {
     for (node_set left = vol->lost; left != 0; left &= left - 1) {
@@ -100,10 +101,10 @@ static void loss_problems(const struct view *v, const struct volume *vol, struct
         char since[32] = "?", what[TEXT_SIZE], hint[TEXT_SIZE];
 
         if (n->state != NODE_ONLINE && n->state != NODE_JOINING) {
-            continue; /* that is the greater trouble, and is told */
+            continue; /* the node's own, more serious problem is reported */
         }
         if ((vol->id.different & NODE_BIT(id)) != 0 && exclusive_user(v->s, vol, id) == NULL) {
-            continue; /* different_problem() has the cause and the remedy */
+            continue; /* different_problem() reports the cause and the remedy */
         }
         (void)view_local_time(vol->lost_ms[id], since);
         describe_loss(v, vol, n, what, hint);
@@ -113,7 +114,7 @@ static void loss_problems(const struct view *v, const struct volume *vol, struct
     }
 }
 
-/* D9 */
+/* Reports a volume whose storage differs between nodes, or is not the expected storage (D9). */
 static void different_problem(const struct view *v, const struct volume *vol, struct json_object *list)
 {
     node_set different = vol->id.different;

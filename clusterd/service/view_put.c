@@ -34,7 +34,7 @@ void view_put(struct json_object *o, const char *key, struct json_object *value)
     put_json(o, key, value);
 }
 
-/* Without a copy of the key: a status has many thousands of them. */
+/* Adds a member without copying its key, because a status has thousands of keys. */
 static void put_constant(struct json_object *o, const char *key, struct json_object *value)
 {
     (void)json_object_object_add_ex(o, key, value, JSON_C_OBJECT_KEY_IS_CONSTANT);
@@ -50,7 +50,7 @@ void view_put_bool(struct json_object *o, const char *key, bool value)
     put_constant(o, key, json_object_new_boolean(value));
 }
 
-/* Bytes of the UTF-8 character at p; 0 when there is none. */
+/* Returns the length of the UTF-8 character at p, or 0 if it is invalid. */
 static size_t utf8_length(const unsigned char *p)
 {
     size_t n = p[0] < 0x80 ? 1 : p[0] >= 0xc2 && p[0] < 0xe0 ? 2 : p[0] >= 0xe0 && p[0] < 0xf0 ? 3 : 4;
@@ -67,7 +67,8 @@ static size_t utf8_length(const unsigned char *p)
     return n;
 }
 
-/* An agent may print anything, and cut it anywhere; JSON and terminals want clean UTF-8. */
+/* Replaces invalid UTF-8 and control characters with '?'. Agent output is arbitrary and may be cut in the
+ * middle of a character. */
 struct json_object *view_text(const char *text, size_t len)
 {
     unsigned char *copy;
@@ -77,7 +78,7 @@ struct json_object *view_text(const char *text, size_t len)
     while (plain < len && text[plain] >= 0x20 && text[plain] < 0x7f) {
         plain++;
     }
-    if (plain == len) { /* nearly always, and a status has many thousands */
+    if (plain == len) { /* fast path for printable ASCII */
         return json_object_new_string_len(text, (int)len);
     }
     copy = malloc(len + 4);
@@ -99,13 +100,13 @@ struct json_object *view_text(const char *text, size_t len)
     return o;
 }
 
-/* An empty text is null. */
+/* An empty string becomes null. */
 void view_put_text(struct json_object *o, const char *key, const char *value)
 {
     put_constant(o, key, value && *value ? view_text(value, strlen(value)) : NULL);
 }
 
-/* 0 is null. Ids are strings, for they are names to everybody but the core. */
+/* 0 becomes null. IDs are JSON strings, because clients treat them as opaque names. */
 void view_put_id(struct json_object *o, const char *key, uint64_t id)
 {
     char text[24];
@@ -122,7 +123,7 @@ void view_put_time(struct json_object *o, const char *key, int64_t ms)
     view_put_text(o, key, ms ? text : NULL);
 }
 
-/* A node's name; its number when the state does not know it (yet); null for 0. */
+/* Returns the node's name, "node N" if the state does not know the node, or NULL for ID 0. */
 struct json_object *view_node_name(const struct view *v, uint32_t id)
 {
     const struct node *n = state_node(v->s, id);
@@ -131,7 +132,7 @@ struct json_object *view_node_name(const struct view *v, uint32_t id)
     if (id == 0) {
         return NULL;
     }
-    (void)snprintf(text, sizeof text, "node %u", id); /* it has never come */
+    (void)snprintf(text, sizeof text, "node %u", id); /* for a node that has never joined */
     return json_object_new_string(n ? n->name : text);
 }
 

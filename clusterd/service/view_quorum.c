@@ -1,4 +1,4 @@
-/* view_quorum.c - who votes, the witness, and what may be lost next. */
+/* view_quorum.c - builds the `clusterctl quorum` document: voters, the witness, and tolerable failures. */
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -12,7 +12,8 @@ static bool is_witness(const struct journal_peer_status *p)
     return p->member.kind == JOURNAL_WITNESS;
 }
 
-/* Nodes that vote, or whose votes rest: a witness votes while they are even in number. */
+/* Counts the nodes that have a vote, including suspended votes. The witness votes only while this number
+ * is even. */
 static unsigned voters(const struct journal_status *j)
 {
     unsigned n = 0;
@@ -45,8 +46,11 @@ static struct json_object *vote(const struct view *v, const struct journal_peer_
 
 /* ---- the witness ---- */
 
-/* "votes"; "idle": it is as it should be, and has no vote while the nodes' are odd in number; "joining": it
- * is about to get one; "missing": this node has to do without it. */
+/* Returns the witness's state:
+ * - "votes": it has a vote;
+ * - "idle": it works, but has no vote because the number of voting nodes is odd;
+ * - "joining": it is about to get a vote;
+ * - "missing": this node cannot reach it. */
 static const char *witness_state(const struct journal_status *j, bool here)
 {
     for (size_t i = 0; i < j->n_peers; i++) {
@@ -85,9 +89,9 @@ static struct json_object *witness(const struct view *v, const struct journal_st
     return o;
 }
 
-/* ---- what may be lost next ---- */
+/* ---- tolerable failures ---- */
 
-/* "node1, node2, the witness": whose votes are here. */
+/* Lists the present voters, such as "node1, node2, the witness". Returns their number. */
 static unsigned voters_here(const struct view *v, const struct journal_status *j, char *out, size_t size)
 {
     unsigned n = 0;
@@ -118,7 +122,7 @@ static node_set far_from_witness(const struct view *v, const struct journal_stat
 {
     for (size_t i = 0; i < j->n_peers && v->quorate; i++) {
         if (is_witness(&j->peers[i]) && j->peers[i].member.votes > 0 && j->peers[i].present &&
-            (beating(v) & NODE_BIT(j->node)) != 0) { /* else it has just begun */
+            (beating(v) & NODE_BIT(j->node)) != 0) { /* this node has begun writing to it */
             return view_nodes_online(v->s) & v->world.present & ~beating(v);
         }
     }
@@ -170,7 +174,7 @@ static void put_next_loss(struct json_object *o, const struct view *v, const str
     view_put_text(o, "next_loss", text);
 }
 
-/* A volume that the nodes have, for the hint. */
+/* Returns a volume that all online nodes have, to suggest as the witness's location, or NULL. */
 static const char *some_volume(const struct view *v)
 {
     for (unsigned i = 0; i < v->s->volumes; i++) {

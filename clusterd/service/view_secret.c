@@ -36,8 +36,8 @@ static const char *member(struct json_object *o, const char *key)
     return text != NULL ? text : "";
 }
 
-/* An agent's output is an error, or follows the first colon of another message. The rest is clusterd's own
- * wording, in which a mask would give a secret away. */
+/* Masks only agent output, which is a whole "error" value or the part of a message after the first colon.
+ * The rest is clusterd's known wording, where a mask would reveal the secret. */
 static void mask_message(struct json_object *o, const char *key, const struct buf *list,
                          char text[MESSAGE_SIZE])
 {
@@ -50,7 +50,7 @@ static void mask_message(struct json_object *o, const char *key, const struct bu
     }
 }
 
-/* A long text, such as that of `explain`, has one message in each line. */
+/* Masks a long text, such as that of `explain`, one line at a time. Each line is a message. */
 static void mask_lines(struct json_object *o, const char *key, const struct buf *list)
 {
     struct buf masked = BUF_INIT;
@@ -70,7 +70,7 @@ static void mask_lines(struct json_object *o, const char *key, const struct buf 
     buf_fini(&masked);
 }
 
-/* True: the member has changed. */
+/* Returns true if the member may have changed. */
 static bool mask_member(struct json_object *o, const char *key, const struct buf *list)
 {
     char text[MESSAGE_SIZE];
@@ -111,13 +111,14 @@ static bool mask_messages(struct json_object *o, const struct buf *list)
     return changed;
 }
 
-/* The agents of VMs get no secrets, and VMs are many. */
+/* Returns true for parts of the response that describe VMs. They are skipped, because they are large and
+ * VM agents get no secrets. */
 static bool is_of_vms(struct json_object *o, const char *key)
 {
     return strcmp(key, "vms") == 0 || (strcmp(key, "blockers") == 0 && member(o, "vm")[0] != '\0');
 }
 
-/* False: the value is to be removed from its list. */
+/* Masks a JSON value recursively. Returns false if the value must be removed from its array. */
 /* NOLINTNEXTLINE(misc-no-recursion): as deep as our own answers */
 static bool mask_all(struct json_object *value, const struct buf *list, const char *search)
 {

@@ -1,4 +1,4 @@
-/* view_site.c - other sites, and the replicas of VMs there. */
+/* view_site.c - builds the JSON documents and problems for other sites and for replicas. */
 #include "service/view_impl.h"
 
 #include <stdio.h>
@@ -6,7 +6,7 @@
 
 #include "core/site/site.h"
 
-/* How many VMs are replicated there, and since when each of them has come up there. */
+/* Adds the number of VMs replicated to the site, and the oldest time of their last successful boot tests. */
 static void put_sent(const struct view *v, const struct site *site, struct json_object *o)
 {
     int64_t proven_ms = INT64_MAX;
@@ -30,7 +30,7 @@ struct json_object *view_site(const struct view *v, const struct site *site)
     const struct volume *vol = state_volume(v->s, site->volume);
 
     view_put_text(o, "name", site->name);
-    view_put_text(o, "authority", site->peer); /* then it needs no key any more */
+    view_put_text(o, "authority", site->peer); /* once known, the site needs no pairing key */
     view_put_text(o, "addresses", site->addresses);
     view_put_text(o, "volume", site->volume);
     view_put_text(o, "folder", vol != NULL ? vol->path : NULL);
@@ -74,7 +74,7 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
     view_put_text(o, "uuid", vm->uuid);
     view_put_text(o, "site", r->site);
     view_put_text(o, "state", state_of(r));
-    view_put_text(o, "text", r->taken_over ? NULL : r->text); /* of a cycle, and there are none any more */
+    view_put_text(o, "text", r->taken_over ? NULL : r->text); /* no cycles run after a failover */
     view_put_time(o, "since", r->since_ms);
     view_put_fields(v, o, &replica_type, r);
     view_put_text(o, "disks", r->disks);
@@ -84,7 +84,7 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
     return o;
 }
 
-/* H2: both sides claim to be the original. */
+/* Reports a VM that runs here although it has failed over to the other site (H2). */
 static void twins_problem(const struct vm *vm, struct json_object *list)
 {
     char hint[4 * NAME_SIZE + 160];

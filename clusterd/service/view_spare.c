@@ -1,11 +1,11 @@
-/* view_spare.c - how many nodes may be lost so that all VMs still find a place, in words. */
+/* view_spare.c - reports failover capacity: how many nodes can fail while all VMs still fit on the others. */
 #include "service/view_impl.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
-/* "web1, web2, …" */
+/* Formats the first VMs that would have no node, such as "web1, web2, …". */
 static const char *names_of(const struct spare *sp, char *out, size_t size)
 {
     size_t len = 0;
@@ -20,7 +20,7 @@ static const char *names_of(const struct spare *sp, char *out, size_t size)
     return out;
 }
 
-/* Whom the loss of one node more would hit; empty: nobody, as far as is known. */
+/* Describes which VMs could not restart after one more node loss. The text is empty if none are known. */
 static void say_without(const struct view *v, const struct spare *sp, char *out, size_t size)
 {
     char vms[SPARE_NAMED * (NAME_SIZE + 2) + 8], nodes[400];
@@ -38,7 +38,7 @@ bool view_spare(const struct view *v, struct spare *sp)
     return v->quorate && core_spare(v->s, &v->world, NULL, 0, sp) == 0 && sp->vms > 0;
 }
 
-/* So many nodes may be lost before the votes do not suffice; without a journal nobody counts them. */
+/* Returns how many nodes can fail without loss of quorum, or UINT_MAX if the view has no journal. */
 static unsigned losses_borne(const struct view *v, const struct journal_status *j)
 {
     unsigned spare;

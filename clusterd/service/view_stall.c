@@ -1,4 +1,7 @@
-/* view_stall.c - operations that make no progress, and what a cancelled operation still waits for (L2). */
+/*
+ * view_stall.c - reports operations that make no progress, and what a cancelled operation still waits for
+ * (L2).
+ */
 #include "service/view_impl.h"
 
 #include <inttypes.h>
@@ -9,10 +12,10 @@
 #include "core/op/cancel.h"
 #include "shell/base/progress.h"
 
-#define JOB_STALL_MS  60000  /* an agent is running */
-#define WAIT_STALL_MS 300000 /* no agent is running */
-#define SILENT_MIB_S  50     /* a saved state is synced, verified and restored without progress reports */
-#define STALLS_MAX    20     /* further ones are counted */
+#define JOB_STALL_MS  60000  /* threshold while an agent is running */
+#define WAIT_STALL_MS 300000 /* threshold while no agent is running */
+#define SILENT_MIB_S  50     /* assumed rate of saved state I/O, which reports no progress */
+#define STALLS_MAX    20     /* further stalls are only counted */
 
 static int64_t later(int64_t a, int64_t b)
 {
@@ -45,7 +48,8 @@ static void find_deadline(void *ctx, const struct deadline *d)
     }
 }
 
-/* When the coordinator gives the job up: "by 12:00:00", or "within 40 s" where its start is not recorded. */
+/* Formats the job's deadline on the coordinator: "by 12:00:00", or "within 40 s" if the job's start time
+ * is not recorded. */
 static void latest_end(const struct state *s, const struct op *op, const struct job *j, char out[48])
 {
     struct deadline d = {.kind = DL_JOB, .id = j->id, .ms = j->timeout_ms};
@@ -59,7 +63,7 @@ static void latest_end(const struct state *s, const struct op *op, const struct 
     }
 }
 
-/* Why `ops cancel` does not interrupt the job; NULL: it does. */
+/* Returns why `ops cancel` does not interrupt the job, or NULL if it does. */
 static const char *why_awaited(const struct view *v, const struct op *op, const struct job *j)
 {
     static const char *const why[] = {
@@ -75,7 +79,7 @@ static const char *why_awaited(const struct view *v, const struct op *op, const 
     return why[post_copy ? CANCEL_AWAITS_POST_COPY : cancel_effect_on(v->s, j)];
 }
 
-/* ---- cancelled ---- */
+/* ---- cancelled operations ---- */
 
 static unsigned open_parts(const struct state *s, const struct op *op, int64_t *last_end_ms)
 {
@@ -118,12 +122,12 @@ void view_put_cancelling(const struct view *v, const struct op *op, struct json_
     view_put_text(o, "cancelling", text);
 }
 
-/* ---- without progress ---- */
+/* ---- stalled operations ---- */
 
-/* What is the same for all operations. */
+/* Values computed once for all operations. */
 struct scan {
     int64_t now_ms;
-    int64_t turn_ms; /* when a queued operation last had a reason to wait for its turn */
+    int64_t turn_ms; /* the last time that other work could have delayed a queued operation */
 };
 
 static struct scan scan_begin(const struct state *s)
@@ -144,7 +148,7 @@ static struct scan scan_begin(const struct state *s)
     return scan;
 }
 
-/* For so long a job may report nothing. */
+/* Returns how long a job may report no progress before it counts as stalled. */
 static int64_t patience_ms(const struct state *s, const struct job *j)
 {
     const struct vm *vm = state_vm(s, j->subject);
@@ -158,13 +162,13 @@ static int64_t patience_ms(const struct state *s, const struct job *j)
     return JOB_STALL_MS;
 }
 
-/* The time of its last progress if that is too long ago, else 0. */
+/* Returns the time of the operation's last progress if it is stalled, otherwise 0. */
 static int64_t stalled_since(const struct view *v, const struct scan *scan, const struct op *op)
 {
     int64_t since = later(op->started_ms, op->job_ms), patience = WAIT_STALL_MS;
     const struct job *j;
 
-    /* These kinds have problems of their own, with better hints. */
+    /* The excluded kinds of operation have their own problems, with better hints. */
     if (op->state >= OPS_DONE || since == 0 || scan->now_ms - since < JOB_STALL_MS || op->kind == OP_DRAIN ||
         op->kind == OP_FENCE || op->kind == OP_NODE_ADD || op->kind == OP_ROLLING ||
         open_parts(v->s, op, &since) != 0) {
@@ -193,7 +197,7 @@ unsigned view_stalls(const struct view *v)
     return n;
 }
 
-/* ": step 'restore' on node 'node2' …", ": it waits: …", or "". */
+/* Formats the detail of a stall: the running step, the reason for waiting, or "". */
 static void describe_stall(const struct view *v, const struct op *op, const struct job *j,
                            char out[TEXT_SIZE])
 {
@@ -242,7 +246,8 @@ static void stall_problem(const struct view *v, const struct op *op, int64_t sin
                      op_row(op->kind)->word, about, since, detail);
 }
 
-/* Without a quorum no operation continues, which is a problem of its own. */
+/* Reports nothing without quorum, because no operation can continue then and the missing quorum is
+ * reported separately. */
 void view_stall_problems(const struct view *v, struct json_object *list)
 {
     struct scan scan = scan_begin(v->s);

@@ -1,11 +1,11 @@
-/* view_together.c - the move of VMs that rules keep together, as a document: who they are, and how far each
- * is. */
+/* view_together.c - builds the JSON document for a `move-together` operation: its VMs and their progress. */
 #include "service/view_impl.h"
 
 #include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
 
-/* Those that wait, and for what; but for the pause after a failure, whose reason their operation has. */
+/* Lists the waiting VMs, with the reasons. A VM in its retry delay is omitted, because its operation shows
+ * the error. */
 static struct json_object *blocked(const struct view *v, struct vm *const *group, unsigned n)
 {
     struct waits *waits = core_waits_new(v->s, &v->world);
@@ -26,7 +26,7 @@ static struct json_object *blocked(const struct view *v, struct vm *const *group
     return list;
 }
 
-/* The operator has named one VM, and may not expect that others move. */
+/* Explains why several VMs move, because the operator named only one. */
 static struct json_object *announcement(const struct state *s, struct vm *const *group, unsigned n)
 {
     struct json_object *list = json_object_new_array();

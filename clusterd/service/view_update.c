@@ -1,4 +1,4 @@
-/* view_update.c - a rolling update as a document, and its failure as a problem. */
+/* view_update.c - builds the JSON document for a rolling update, and reports a failed update as a problem. */
 #include "service/view_impl.h"
 
 #include <inttypes.h>
@@ -10,7 +10,7 @@
 
 #define NAMES_SIZE (NODES_MAX * (NAME_SIZE + 2))
 #define HINT_SIZE  (NAMES_SIZE + PATH_SIZE + 512)
-#define SHOWN_S    86400 /* a failure that has left no host in maintenance */
+#define SHOWN_S    86400 /* how long a failure is shown if no host is left in maintenance */
 
 static node_set held_nodes(const struct state *s)
 {
@@ -22,7 +22,8 @@ static node_set held_nodes(const struct state *s)
     return set;
 }
 
-/* The command that continues with the remaining hosts, and how to give up instead. */
+/* Formats the hint: the command that continues with the remaining hosts, and the command that abandons the
+ * update. */
 static void say_remedy(const struct view *v, char out[HINT_SIZE])
 {
     static const char *const reboot[] = {"", " --reboot always", " --reboot never"};
@@ -64,7 +65,7 @@ void view_update_problem(const struct view *v, struct json_object *list)
         untouched != 0 ? view_names_text(v, untouched, rest, sizeof rest) : "none");
 }
 
-/* What its drains do with the VMs. */
+/* Lists the VM operations of the update's drains. */
 static struct json_object *parts(const struct view *v, const struct op *op)
 {
     struct json_object *list = json_object_new_array();
