@@ -3,7 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define STALL_MS 5000 /* this daemon itself stood still: what it has not heard meanwhile proves nothing */
+#define STALL_MS 5000 /* after such a gap, other nodes' silence proves nothing */
 
 void base_log(struct base *b, enum log_level level, const char *fmt, ...)
 {

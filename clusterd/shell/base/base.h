@@ -1,7 +1,4 @@
-/*
- * base.h - what every module of the shell has: its settings, its ports, the time of this call, the log, and
- * the end after a failure.
- */
+/* base.h - what all shell modules share: settings, ports, the current time, logging and fail-stop. */
 #ifndef CLUSTERD_SHELL_BASE_H
 #define CLUSTERD_SHELL_BASE_H
 
@@ -10,31 +7,31 @@
 #include "shell/base/settings.h"
 
 #define NEVER    UINT64_MAX
-#define LEAVE_MS 10000 /* an orderly end of this daemon takes no longer */
+#define LEAVE_MS 10000 /* normal time limit for a clean shutdown */
 
 struct base {
     struct shell_config cfg;
     struct ports p;
-    uint64_t now;      /* of this call; it never goes back */
-    uint64_t awake_ms; /* until then this daemon stood still */
-    bool failed;       /* fail-stop: nothing is done any more */
-    bool outdated;     /* … because what the cluster has agreed on needs a newer version (A13) */
-    bool leaving;      /* this daemon was asked to end, … */
-    uint64_t leave_ms; /* … and does so by then */
+    uint64_t now;      /* monotonic time of the current call into the shell */
+    uint64_t awake_ms; /* when this daemon last resumed after a stall */
+    bool failed;       /* fail-stop: the shell takes no further action */
+    bool outdated;     /* it failed because the cluster needs a newer version (A13) */
+    bool leaving;      /* this daemon was asked to shut down */
+    uint64_t leave_ms; /* the deadline for that shutdown */
 };
 
 void base_log(struct base *b, enum log_level level, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/* Nothing can be relied upon any more: says so and stops acting. */
+/* Logs a fatal error, and stops the shell from taking any further action. */
 void base_fail(struct base *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* The same, for something that could not be read: err says why, and whether a newer version wrote it (A13).
- */
+/* Like base_fail(), for unreadable data. RC_REFUSED in err means that a newer version wrote the data
+ * (A13). */
 void base_fail_read(struct base *b, const char *what, uint64_t index, const struct err *err);
-/* Looks at the clock. */
+/* Updates b->now from the clock, and detects stalls. */
 void base_clock(struct base *b);
-/* A13: something was written by a daemon that knows this feature level, and this one does not. */
+/* Sets err to report data written at a feature level that this daemon does not support (A13). */
 void base_refuse_newer(const struct base *b, unsigned level, struct err *err);
-/* Adds a pair that must not be missing: out of memory ends this daemon. */
+/* Adds a required key-value pair to an event. Calls base_fail() if memory runs out. */
 void base_put(struct base *b, struct event *e, const char *key, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 

@@ -1,6 +1,6 @@
 #include "shell/base/local_state.h"
 
-#define WELL_MS 500 /* a coordinator is heard more often */
+#define WELL_MS 500 /* a healthy coordinator sends heartbeats more often */
 
 #define MANY_ADDITIONS   16
 #define ADDITIONS_GAP_MS 3000
@@ -60,7 +60,7 @@ bool replica_is_removed(const struct replica *r)
 {
     bool removed = false;
 
-    for (unsigned i = 0; i < r->st->ops; i++) { /* the last word counts */
+    for (unsigned i = 0; i < r->st->ops; i++) { /* the newest add or remove decides */
         const struct op *o = &r->st->op[i];
 
         if (o->node == r->base->cfg.self && (o->kind == OP_NODE_ADD || o->kind == OP_NODE_REMOVE) &&
@@ -130,7 +130,7 @@ void replica_count_additions(struct replica *r, const struct event *e)
         r->additions = r->base->now < r->added_ms + ADDITIONS_GAP_MS ? r->additions + 1 : 1;
         r->added_ms = r->base->now;
     } else if (event_who(e->kind) == 'C') {
-        r->additions = 0; /* it may be a start, which waits for the checks */
+        r->additions = 0; /* the command may be a start, which waits for the checks */
     }
 }
 

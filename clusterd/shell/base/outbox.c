@@ -5,7 +5,7 @@
 
 #include "common/hash.h"
 
-#define LOST_MS 60000 /* a message that has not come back after this time is repeated anyway */
+#define LOST_MS 60000 /* a message still in flight after this time is repeated anyway */
 
 struct outgoing {
     struct outgoing *next;
@@ -101,7 +101,7 @@ uint64_t outbox_returned(struct outbox *out, const void *data, size_t len)
         const struct in_flight *f = in_flight_at(out, i);
 
         if (f->hash == hash) {
-            drop_oldest(out, i + 1); /* corosync keeps the order, so earlier ones are lost */
+            drop_oldest(out, i + 1); /* corosync delivers in order, so earlier messages were lost */
             out->transit_ms = out->base->now - f->sent_ms;
             return out->transit_ms;
         }

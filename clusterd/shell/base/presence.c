@@ -3,22 +3,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOK_MS                                                                                              \
-    1000 /* between two looks; what ails a node is said as often, by an observer as well (observer.c) */
-#define AILS_MS   5000  /* what passes sooner is no ailment; what was not repeated for so long is over */
-#define LATE_MS   30000 /* what a node runs is known within a second of its coming */
-#define BACK_MS   5000  /* … and sooner is said that a node is back that was lost: its VMs may be down */
-#define SILENT_MS 60000 /* longer than a disk that hangs, and is reset, may hold up a daemon */
-#define HELD_MS   1500  /* own words come back sooner, unless corosync is forming a ring */
-#define PROOF_MS  250   /* after a gap the next one is said so soon: it proves the ring (S2) */
-#define DEAF_MS   3000  /* where no term is open it says something each second (say_ailments()) */
-#define BEAT_MS   2000  /* a heartbeat on the witness is written some times a second */
-#define LAST_MS   500   /* … and the last one of a dead host is read no later after the ring has lost it */
-#define ALONE_MS  2000  /* corosync's quorum word lags behind each change of the ring */
+#define LOOK_MS   1000  /* interval of checks and health reports, as in observer.c */
+#define AILS_MS   5000  /* a problem counts after this time, and expires this long after its last report */
+#define LATE_MS   30000 /* wait for an inventory, which normally arrives within a second */
+#define BACK_MS   5000  /* shorter wait for a lost node that returns, because its VMs may be down */
+#define SILENT_MS 60000 /* longer than a disk hang and reset can block a daemon */
+#define HELD_MS   1500  /* own messages return sooner, unless corosync is forming a ring */
+#define PROOF_MS  250   /* after a gap, the next message is sent this soon to confirm the ring (S2) */
+#define DEAF_MS   3000  /* without an open term, say_ailments() sends every second */
+#define BEAT_MS   2000  /* nodes write their witness heartbeat several times a second */
+#define LAST_MS   500   /* a dead host's last heartbeat is read within this time after it leaves the ring */
+#define ALONE_MS  2000  /* corosync's quorum flag lags behind each ring change */
 
 /* ---- this node ---- */
 
-/* True once it has lasted. */
+/* Tracks since when a condition holds. Returns true once it has held for AILS_MS. */
 static bool lasts(const struct presence *p, uint64_t *since_ms, bool is_so)
 {
     *since_ms = !is_so ? 0 : *since_ms != 0 ? *since_ms : p->base->now;
@@ -35,13 +34,13 @@ static void say_ailments(struct presence *p, bool blind, bool unstored)
     if (lasts(p, &p->unstored_ms, unstored)) {
         text[2] |= 1u << AIL_UNSTORED;
     }
-    /* Where the journal says nothing: does it come back? (S2) */
+    /* Without coordinator traffic, send the report anyway to test whether corosync delivers messages (S2). */
     if (text[2] != 0 || !replica_is_led(p->replica)) {
         outbox_repeat(p->outbox, text, sizeof text);
     }
 }
 
-/* ---- all of them ---- */
+/* ---- all nodes ---- */
 
 static bool said(const struct presence *p, uint32_t node, enum ailment what)
 {
@@ -50,7 +49,8 @@ static bool said(const struct presence *p, uint32_t node, enum ailment what)
     return ms != 0 && p->base->now < ms + AILS_MS;
 }
 
-/* A2: who counts is the clusterd that speaks. One that lives says something many times a second. */
+/* Returns true if the node's daemon has been silent for SILENT_MS. Only a daemon that sends messages
+ * counts as present (A2), and a healthy one sends many per second. */
 static bool is_silent(const struct presence *p, uint32_t node)
 {
     uint64_t heard = p->peer[node].heard_ms, came = p->peer[node].came_ms;
@@ -61,7 +61,7 @@ static bool is_silent(const struct presence *p, uint32_t node)
     return node != p->base->cfg.self && p->base->now >= heard + SILENT_MS;
 }
 
-/* C3, N1: it is there, and does not get ready in this term, for so long that it may never be. */
+/* Returns true if a present node has taken too long to join or to report its VMs in this term (C3, N1). */
 static bool is_late(struct presence *p, uint32_t node)
 {
     const struct node *n = state_node(p->replica->st, node);
@@ -74,7 +74,8 @@ static bool is_late(struct presence *p, uint32_t node)
     return unsaid && p->base->now >= *since + (lost ? BACK_MS : LATE_MS);
 }
 
-/* Who has not been seen since there is a quorum again: its switch port, or its host, may just be slower. */
+/* Returns the nodes not seen since quorum was regained, during the grace period. Their switch port or host
+ * may just be slower. */
 static node_set coming(const struct presence *p)
 {
     uint64_t since = p->gathered_ms;
@@ -82,7 +83,8 @@ static node_set coming(const struct presence *p)
     return since != 0 && p->base->now < since + p->replica->st->opt.restart_grace_ms ? ~p->seen : 0;
 }
 
-/* N2: its clusterd was asked to end. Who updates corosync stops and starts it as well, in seconds. */
+/* Returns true if the node's clusterd was stopped deliberately (N2). This stays true for restart_grace_ms
+ * after its corosync stops, because an upgrade restarts corosync too. */
 static bool is_stopped(struct presence *p, uint32_t node)
 {
     const struct node *n = state_node(p->replica->st, node);
@@ -99,7 +101,7 @@ static bool is_stopped(struct presence *p, uint32_t node)
            (*gone == 0 || p->base->now < *gone + p->replica->st->opt.restart_grace_ms);
 }
 
-/* A12: who writes to the witness; of those who are out of the ring, since then. */
+/* Finds the nodes that write to the witness, and those that still do so after leaving the ring (A12). */
 static void look_at_witness(struct presence *p, struct world *w)
 {
     struct journal_witness_status s;
@@ -116,7 +118,7 @@ static void look_at_witness(struct presence *p, struct world *w)
     }
 }
 
-/* By this host's clock, and what it takes for the time of the day. */
+/* Returns true during quiet_hours, by this host's local time. */
 static bool is_quiet(const struct presence *p)
 {
     const struct clock_port *c = &p->base->p.clock;
@@ -145,7 +147,7 @@ static void look(struct presence *p, struct world *w)
         w->blind |= said(p, id, AIL_BLIND) ? bit : 0;
         w->unstored |= said(p, id, AIL_UNSTORED) ? bit : 0;
         if (said(p, id, AIL_OBSERVING)) {
-            w->observing |= bit; /* it takes no part */
+            w->observing |= bit; /* an observer does not count as present */
         } else if (!is_silent(p, id)) {
             w->present |= bit;
         }
@@ -156,7 +158,7 @@ static void look(struct presence *p, struct world *w)
     look_at_witness(p, w);
 }
 
-/* Once, when it begins: `status` names it for as long as it lasts. */
+/* Logs each health problem once, when it begins. `status` shows it for as long as it lasts. */
 static void log_news(struct presence *p, const struct world *w)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -191,7 +193,7 @@ bool presence_consider(struct presence *p, bool blind, bool unstored)
         p->said_ms = p->base->now;
         say_ailments(p, blind, unstored);
     }
-    p->look_ms = p->said_ms + LOOK_MS; /* a look between two puts off no word */
+    p->look_ms = p->said_ms + LOOK_MS; /* an extra check does not delay the next report */
     look(p, &w);
     if (is_same(&w, &p->world)) {
         return false;
@@ -206,7 +208,7 @@ uint64_t presence_next_ms(const struct presence *p)
     return p->look_ms;
 }
 
-/* ---- what comes in ---- */
+/* ---- input ---- */
 
 void presence_view(struct presence *p, node_set group, node_set ring, bool quorate)
 {
@@ -228,7 +230,7 @@ void presence_view(struct presence *p, node_set group, node_set ring, bool quora
     p->formed_ms = p->base->now;
     p->look_ms = 0;
     if (!journal_is_large(p->replica->j)) { /* a large cluster can have many changes in a row */
-        p->said_ms = 0;                     /* a new ring wants to hear of everybody */
+        p->said_ms = 0;                     /* report immediately in a new ring */
     }
 }
 
@@ -241,7 +243,7 @@ void presence_heard(struct presence *p, uint32_t node)
         if (node == p->base->cfg.self && p->base->now > p->peer[node].heard_ms + HELD_MS) {
             p->steady_ms = p->base->now;
             p->said_ms = p->base->now + PROOF_MS - LOOK_MS;
-            if (p->look_ms != 0) { /* A15: news that is waiting for a look must not wait longer */
+            if (p->look_ms != 0) { /* do not postpone a check that is already due (A15) */
                 p->look_ms = p->said_ms + LOOK_MS;
             }
         }
@@ -259,7 +261,7 @@ void presence_ails(struct presence *p, uint32_t node, unsigned what)
     }
 }
 
-/* All nodes see it in the journal, so that any of them can tell the operator. */
+/* Records why a node's join was rejected. Every node applies the entry, so any node can report the reason. */
 static void note_refusal(struct presence *p, const struct event *e, const struct applied *a)
 {
     struct err **refusal = &p->peer[e->origin <= NODES_MAX ? e->origin : 0].refusal;
@@ -276,7 +278,7 @@ void presence_applied(struct presence *p, const struct event *e, const struct ap
     if (e->kind != EV_NODE_UP) {
         return;
     }
-    if (a->rc == 0) { /* what its last daemon said is over */
+    if (a->rc == 0) { /* the previous daemon's health reports no longer apply */
         memset(p->peer[e->node].said_ms, 0, sizeof p->peer[e->node].said_ms);
         p->look_ms = 0;
     }
@@ -292,7 +294,7 @@ void presence_fini(struct presence *p)
     }
 }
 
-/* ---- what others ask ---- */
+/* ---- queries ---- */
 
 bool presence_is_deaf(const struct presence *p)
 {

@@ -1,6 +1,8 @@
 /*
- * presence.h - who is there, and what ails those who are (core_ailment()). It is looked at each second: facts
- * about now, for the coordinator's decisions and for everybody's `status`. Nothing of it is journalled.
+ * presence.h - tracks which nodes are present and whether they are healthy (core_ailment()).
+ *
+ * The result, a struct world, is recomputed every second for the coordinator's decisions and for `status`.
+ * It is not stored in the journal.
  */
 #ifndef CLUSTERD_SHELL_PRESENCE_H
 #define CLUSTERD_SHELL_PRESENCE_H
@@ -8,7 +10,7 @@
 #include "shell/base/outbox.h"
 #include "shell/base/local_state.h"
 
-enum ailment { /* that a node says of itself, each second while it lasts */
+enum ailment { /* health problems that a node reports every second while they last */
                AIL_OBSERVING,
                AIL_BLIND,
                AIL_UNSTORED,
@@ -20,46 +22,46 @@ struct presence {
     struct replica *replica;
     struct outbox *outbox;
 
-    /* corosync's word */
-    node_set group, ring;           /* whose daemon is in the cpg group, whose corosync in the ring */
-    bool quorate;                   /* … which has the quorum */
-    uint64_t formed_ms;             /* when corosync told of this ring */
-    uint64_t steady_ms;             /* since when this node's own words come back without a gap */
-    uint64_t alone_ms, gathered_ms; /* when corosync's quorum was lost; when it came back after a while */
-    node_set seen;                  /* in the ring since then */
-    uint64_t word_ms;               /* the last message of anybody, this node itself included */
+    /* Reported by corosync. */
+    node_set group, ring;           /* nodes with clusterd in the cpg group; nodes in corosync's ring */
+    bool quorate;                   /* the ring has quorum */
+    uint64_t formed_ms;             /* when corosync reported this ring */
+    uint64_t steady_ms;             /* since when this node's own messages have returned without a gap */
+    uint64_t alone_ms, gathered_ms; /* when corosync lost quorum; when it regained quorum after an outage */
+    node_set seen;                  /* nodes seen in the ring since gathered_ms */
+    uint64_t word_ms;               /* the last message from any node, including this one */
 
-    /* what is made of it */
-    struct world world; /* but for its members */
+    /* Derived from the above. */
+    struct world world; /* presence_world() adds the journal's members */
     struct {
-        uint64_t came_ms;           /* it has been in the group since then */
-        uint64_t heard_ms;          /* its last message of any kind */
-        uint64_t said_ms[AILMENTS]; /* when it last said so; 0: never, or it has come anew since */
-        uint64_t unsaid_ms;         /* since when it is there and has not said what it runs; 0: it has */
-        uint64_t gone_ms;           /* since when its corosync is not in the ring; 0: it is */
-        int64_t gone_wall_ms;       /* … by the wall clock, for people */
-        struct err *refusal;        /* owned; why its last EV_NODE_UP was rejected; NULL: it was not */
+        uint64_t came_ms;           /* when the node joined the group */
+        uint64_t heard_ms;          /* when its last message arrived */
+        uint64_t said_ms[AILMENTS]; /* when its current daemon last reported each problem, or 0 */
+        uint64_t unsaid_ms;         /* since when it has been present without an inventory, or 0 */
+        uint64_t gone_ms;           /* when it left the ring; 0 while it is in the ring */
+        int64_t gone_wall_ms;       /* the same in wall clock time, for display */
+        struct err *refusal;        /* owned; why its last EV_NODE_UP was rejected, or NULL */
     } peer[NODES_MAX + 1];
-    node_set writing;               /* their heartbeat on the witness moves (A12) */
-    uint64_t look_ms, said_ms;      /* the next look; the last word about this node */
-    uint64_t blind_ms, unstored_ms; /* since when this node is so; 0: it is not */
+    node_set writing;               /* nodes whose heartbeat on the witness advances (A12) */
+    uint64_t look_ms, said_ms;      /* the next check; this node's last health report */
+    uint64_t blind_ms, unstored_ms; /* since when this node has had each problem, or 0 */
 };
 
 void presence_fini(struct presence *p);
-/* Looks, and tells the others what ails this node: blind, its libvirt does not answer; unstored, its journal
- * cannot be written. True: the world is another one. */
+/* Recomputes the world when due, and reports this node's health to the others. `blind` means that libvirt
+ * does not respond, `unstored` that the journal cannot be written. Returns true if the world has changed. */
 bool presence_consider(struct presence *p, bool blind, bool unstored);
 uint64_t presence_next_ms(const struct presence *p);
 void presence_view(struct presence *p, node_set group, node_set ring, bool quorate);
 void presence_heard(struct presence *p, uint32_t node);
-/* It says that it ails: bits of enum ailment. */
+/* Records a node's health report; `what` holds bits of enum ailment. */
 void presence_ails(struct presence *p, uint32_t node, unsigned what);
 void presence_applied(struct presence *p, const struct event *e, const struct applied *a);
-/* Corosync says that its ring has the quorum, and hands over nothing, not even this node's own words: it
- * forms one ring after the other, as it does where some of its nodes do not know each other (A9). */
+/* Returns true if corosync claims quorum but delivers no messages, not even this node's own. corosync then
+ * keeps forming new rings, which happens when the nodes' node lists differ (A9). */
 bool presence_is_deaf(const struct presence *p);
-/* Why this node, whose daemon is here, may not take part: its last announcement was rejected. NULL: it was
- * not. Borrowed. */
+/* Returns why a present node's last EV_NODE_UP was rejected, or NULL if it was not. The result is
+ * borrowed. */
 const struct err *presence_refusal(const struct presence *p, uint32_t node);
 void presence_world(const struct presence *p, struct world *w);
 

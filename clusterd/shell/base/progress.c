@@ -6,10 +6,10 @@
 
 #include "common/buf.h"
 
-#define PROGRESS_MS 500 /* between two broadcasts of one operation's progress */
-#define RATE_LOOKS  16  /* so many of them the rate is the mean of */
+#define PROGRESS_MS 500 /* minimum interval between multicasts for one operation */
+#define RATE_LOOKS  16  /* number of samples in the moving average of the rate */
 
-/* Its own slot, else the oldest, which is its own from now on. */
+/* Returns the operation's slot. A new operation takes over the least recently updated slot. */
 static unsigned slot_of(struct progress *p, uint64_t op)
 {
     unsigned slot = 0;
@@ -50,7 +50,7 @@ void progress_note(struct progress *p, uint64_t op, double fraction, bool tell)
     if (tell && p->last[slot].ms != 0 && p->base->now < p->last[slot].ms + PROGRESS_MS && fraction < 1) {
         return;
     }
-    /* Its own broadcast comes back rounded, which is no change. */
+    /* This node's own multicast returns a rounded value, which does not count as a change. */
     note_change(p, slot, fabs(fraction - p->last[slot].fraction) > 1e-5);
     p->last[slot].fraction = fraction;
     p->last[slot].ms = p->base->now;
@@ -63,8 +63,8 @@ void progress_note(struct progress *p, uint64_t op, double fraction, bool tell)
     }
 }
 
-/* The mean of the last looks, so that the expected end does not jump. What a guest writes meanwhile makes the
- * total grow; less done than before is another disk, or another pass. */
+/* Updates the copy rate as a moving average, so that the expected end does not jump. Guest writes increase
+ * the total. If fewer bytes are done than before, a new disk or pass has begun, and the average restarts. */
 static void measure(struct progress *p, unsigned slot, uint64_t remaining, uint64_t total)
 {
     struct progress_bytes *was = &p->last[slot].bytes;
@@ -137,8 +137,8 @@ void progress_note_step(struct progress *p, uint64_t op, const char *text)
         memmove(live->step[0], live->step[1], sizeof live->step - sizeof live->step[0]);
     }
     (void)snprintf(live->step[live->steps++], PROGRESS_STEP, "%s", text);
-    live->post_copy =
-        live->post_copy || strstr(text, "(post-copy)") != NULL; /* as agents/move/steer.c words it */
+    live->post_copy = live->post_copy ||
+                      strstr(text, "(post-copy)") != NULL; /* must match the text in agents/move/steer.c */
     p->last[slot].ms = p->base->now;
 }
 
@@ -152,8 +152,8 @@ const struct progress_live *progress_live_of(const struct progress *p, uint64_t 
     return NULL;
 }
 
-/* An operation without a slot may have lost it to others. It has not reported since the oldest of them did.
- */
+/* An operation without a slot may have been displaced by others. It has then not reported since the oldest
+ * slot was updated, so that time is returned. */
 int64_t progress_time_of(const struct progress *p, uint64_t op)
 {
     uint64_t oldest = UINT64_MAX;

@@ -1,26 +1,29 @@
-/* progress.h - how far operations are: told to all nodes now and then, and never stored. */
+/*
+ * progress.h - tracks the progress of operations. It is multicast periodically, and never stored in the
+ * journal.
+ */
 #ifndef CLUSTERD_SHELL_PROGRESS_H
 #define CLUSTERD_SHELL_PROGRESS_H
 
 #include "shell/base/outbox.h"
 
-#define PROGRESS_MAX  64 /* operations whose progress is remembered */
+#define PROGRESS_MAX  64 /* number of operations tracked */
 #define PROGRESS_STEP 280
-#define STEPS_MAX     8 /* … of each, the last ones */
+#define STEPS_MAX     8 /* newest migration steps kept per operation */
 
-/* What an operation copies now, where its agent says that. */
+/* The amount of data that an operation copies, if its agent reports that. */
 struct progress_bytes {
-    uint64_t remaining, total; /* total 0: not known */
-    uint64_t rate;             /* bytes a second, of the last seconds; 0: not known yet */
+    uint64_t remaining, total; /* total is 0 if unknown */
+    uint64_t rate;             /* recent average in bytes per second; 0 if unknown */
 };
 
-/* A live migration: what the guest changes while it is copied, and what was done that it ends. */
+/* A live migration's memory passes, and the steps taken to make it converge. */
 struct progress_live {
-    uint64_t dirty; /* bytes a second, in the last pass; 0: not known */
-    uint32_t pass;  /* over its memory, from 1; 0: not known */
-    bool post_copy; /* the VM runs on its target, and the rest of its memory follows */
+    uint64_t dirty; /* dirty rate of the last pass in bytes per second; 0 if unknown */
+    uint32_t pass;  /* current memory pass, from 1; 0 if unknown */
+    bool post_copy; /* the VM runs on its target while its memory is still copied */
     unsigned steps;
-    char step[STEPS_MAX][PROGRESS_STEP]; /* the oldest first */
+    char step[STEPS_MAX][PROGRESS_STEP]; /* oldest first */
 };
 
 struct progress {
@@ -28,32 +31,34 @@ struct progress {
     struct outbox *outbox;
     struct {
         uint64_t op, ms;
-        int64_t advanced_ms; /* wall clock when one of its figures last changed */
+        int64_t advanced_ms; /* wall clock time of the last change in progress */
         double fraction;
         struct progress_bytes bytes;
-        uint64_t bytes_ms; /* when it was told how many */
-        unsigned looks;    /* of which `rate` is the mean */
+        uint64_t bytes_ms; /* when `bytes` was last reported */
+        unsigned looks;    /* number of samples in the average `rate` */
         struct progress_live live;
         uint64_t live_ms;
     } last[PROGRESS_MAX];
 };
 
-/* tell: it was learnt here, and the others are to know. */
+/* Records the fraction done. `tell` means that a local agent reported it, so it is multicast to the other
+ * nodes. */
 void progress_note(struct progress *p, uint64_t op, double fraction, bool tell);
-/* The same of how much there is to copy, as the agent or another node has said it. */
+/* Like progress_note(), for the number of bytes to copy. */
 void progress_note_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total, bool tell);
-/* 0 to 1; negative when unknown. */
+/* Returns the fraction done, from 0 to 1, or a negative value if it is unknown. */
 double progress_of(const struct progress *p, uint64_t op);
-/* Zeros when unknown. */
+/* Returns zeros if the amount is unknown. */
 struct progress_bytes progress_bytes_of(const struct progress *p, uint64_t op);
 
-/* What its agent or another node has said of the pass. */
+/* Like progress_note(), for a live migration's memory pass and dirty rate. */
 void progress_note_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_t pass, bool tell);
-/* A step of it was committed (EV_VM_STEP): every node learns of that by itself. */
+/* Records a committed migration step (EV_VM_STEP). It is not multicast, because every node applies the
+ * entry. */
 void progress_note_step(struct progress *p, uint64_t op, const char *text);
-/* NULL when nothing is known of it. */
+/* Returns NULL if no pass or step of the migration is known. */
 const struct progress_live *progress_live_of(const struct progress *p, uint64_t op);
-/* The wall clock time after which it has made no progress that this node knows of; 0: it has made none. */
+/* Returns the wall clock time of the operation's last known progress, or 0 if it has reported none. */
 int64_t progress_time_of(const struct progress *p, uint64_t op);
 
 /* live may be NULL. */
