@@ -1,6 +1,6 @@
 /*
- * counts.h - what has come to pass while this node was the coordinator, since its daemon began: so each event
- * of the cluster is counted by one node, and none again when a journal is replayed.
+ * counts.h - counts cluster events for the metrics, but only while this daemon is the coordinator. Each
+ * event is thus counted by one node, and is not counted again when the journal is replayed.
  */
 #ifndef CLUSTERD_SHELL_COUNTS_H
 #define CLUSTERD_SHELL_COUNTS_H
@@ -10,13 +10,13 @@
 struct counts {
     const struct replica *replica;
     bool leads;
-    struct tally sum;   /* of earlier terms */
-    struct tally begin; /* the state's when this one began */
+    struct tally sum;   /* totals from this daemon's earlier terms as coordinator */
+    struct tally begin; /* the state's tally when the current term began */
 };
 
-/* An entry was applied, or the coordinator is another one. */
+/* Call after each applied entry and each change of coordinator. */
 void counts_consider(struct counts *c);
-/* The state is another one. */
+/* Call when the state is replaced. */
 void counts_anew(struct counts *c);
 void counts_get(const struct counts *c, struct tally *out);
 

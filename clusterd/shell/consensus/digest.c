@@ -4,14 +4,14 @@
 #include <string.h>
 
 /*
- * A digest reads the whole state, so the interval grows with the number of VMs. Each interval is a multiple
- * of the shorter ones: two nodes still meet if their states differ in size, or if one runs a release that
- * stays at EVERY_LARGE. A digest is also made whenever a daemon has announced itself.
+ * A digest reads the whole state, so the interval grows with the number of VMs. Each interval is a
+ * multiple of the shorter ones. Two nodes thus share digest points even if their states differ in size, or
+ * if one runs a release that stays at EVERY_LARGE. A digest is also sent whenever a daemon joins.
  */
 #define EVERY_SMALL 64
 #define EVERY_LARGE 1024
 #define LARGE_VMS   512
-#define AGAIN_MS    2000 /* while they differ: somebody may have begun anew */
+#define AGAIN_MS    2000 /* repeat interval during a mismatch, as a node may have resynchronized */
 
 static bool is_point(const struct state *st, const struct event *e)
 {
@@ -47,14 +47,15 @@ struct weight {
     unsigned votes, nodes;
 };
 
-/* The witness holds no state, so it has no say here. */
+/* The witness holds no state, so it is not counted. */
 static void add(struct weight *t, const struct journal_member *m)
 {
     t->votes += m->kind == JOURNAL_NODE ? m->votes : 0;
     t->nodes += m->kind == JOURNAL_NODE && m->incarnation != 0;
 }
 
-/* Who holds this digest at that entry; *silent: who is present and has not said yet; *all: who has come. */
+/* Counts the members that reported the same digest as r for its entry. *silent gets the present members
+ * that have not reported yet, and *all every member that has ever joined. */
 static struct weight count(const struct digest *d, const struct digest_report *r, struct weight *silent,
                            struct weight *all)
 {
@@ -104,8 +105,8 @@ static void differs(struct digest *d, const struct digest_report *own, uint32_t 
     struct weight all, silent, mine = count(d, own, &silent, &all), theirs = count(d, other, &silent, &all);
     char text[JOURNAL_TEXT_MAX];
 
-    /* A9: while votes rest one may be waking at this moment, ours as well: without our journal nobody would
-     * have the majority then. */
+    /* While votes are suspended, one may be being restored right now, possibly this node's. Discarding the
+     * journal could then leave the cluster without a majority, so check again first (A9). */
     if (is_most(theirs, all) && all.votes < all.nodes && (d->doubt_ms == 0 || d->base->now < d->doubt_ms)) {
         d->disputed = true;
         d->doubt = *own;
@@ -137,7 +138,7 @@ static void differs(struct digest *d, const struct digest_report *own, uint32_t 
     }
 }
 
-/* What is known of one entry's state, after somebody has spoken of it. */
+/* Compares this node's digest for one entry with all reports received for it. */
 static void judge(struct digest *d, uint64_t term, uint64_t index)
 {
     const struct digest_report *own = report_at(d, d->base->cfg.self, term, index);
@@ -188,7 +189,8 @@ static void tell(struct digest *d)
     judge(d, r.term, r.index);
 }
 
-/* When many daemons start together, the digest after the last one's announcement checks them all. */
+/* Returns true if a later committed entry is also a join. When many daemons start together, one digest
+ * after the last join checks them all. */
 static bool announcement_follows(const struct replica *r)
 {
     const struct journal_entry *entry;

@@ -1,16 +1,17 @@
 /*
- * digest.h - A14: nodes that have applied the same entry hold the same state (S5). Each says the digest of
- * its own at the same entries, and each judges for itself. Who differs from a majority of the votes does not
- * act any more: its journal, whose snapshot may be wrong as well, is set aside, and it takes the others'
- * state. Where no majority agrees nobody knows who is right: nothing is decided or started, VMs are left
- * alone, an operator has to look.
+ * digest.h - verifies that nodes which applied the same entries hold the same state (S5, A14).
+ *
+ * All nodes multicast a hash of their state at the same entries, and each compares the hashes. A node that
+ * differs from the majority stops acting, sets its journal aside (its snapshot may be wrong too), and
+ * copies the majority's state. If no majority agrees, nothing is decided or started and VMs keep running
+ * until an operator intervenes.
  */
 #ifndef CLUSTERD_SHELL_DIGEST_H
 #define CLUSTERD_SHELL_DIGEST_H
 
 #include "shell/consensus/driver.h"
 
-struct digest_report { /* the state of a node after this entry */
+struct digest_report { /* a node's state digest after the given entry */
     uint64_t term, index;
     struct hash digest;
 };
@@ -24,18 +25,18 @@ struct digest {
     struct driver *driver;
     struct digest_report report[NODES_MAX + 1][DIGESTS_KEPT];
     unsigned next[NODES_MAX + 1];
-    bool outvoted;              /* a majority holds another state: this node begins anew */
-    bool disputed;              /* nobody knows who is right: nothing is decided or started */
-    struct digest_report doubt; /* here a majority differs while votes rest, … */
-    uint64_t doubt_ms;          /* … which is judged again then; 0: nothing is */
+    bool outvoted;              /* a majority has a different state, so this node must resynchronize */
+    bool disputed;              /* no state has a majority, so nothing is decided or started */
+    struct digest_report doubt; /* a report that a majority contradicts while votes are suspended */
+    uint64_t doubt_ms;          /* when that report is judged again, or 0 */
     uint64_t again_ms;
-    char why[JOURNAL_TEXT_MAX]; /* for people; empty while all agree */
+    char why[JOURNAL_TEXT_MAX]; /* the alarm text; empty while all nodes agree */
 };
 
 void digest_applied(struct digest *d, const struct event *e);
-/* False when it makes no sense. */
+/* Handles a SHELL_DIGEST message. Returns false if it is malformed. */
 bool digest_message(struct digest *d, uint32_t from, struct rd *r);
-void digest_forget(struct digest *d); /* this node's state is another one now */
+void digest_forget(struct digest *d); /* call when this node's state is replaced */
 void digest_consider(struct digest *d);
 uint64_t digest_next_ms(const struct digest *d);
 

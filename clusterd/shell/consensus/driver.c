@@ -13,8 +13,8 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
     trail_begin(d->trail, e, &row);
     core_apply(d->replica->st, e, entry->term, entry->index, &a);
     if (a.rc == RC_NO_MEMORY) {
-        /* Rejected here alone: this state would be another one from now on (S5). The next start begins with
-         * the entries. */
+        /* Only this node rejected the entry, so its state would diverge (S5). After a restart, it replays
+         * the journal. */
         base_fail(d->base, "out of memory");
         return;
     }
@@ -32,13 +32,14 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
     d->replica->listener.applied(d->replica->listener.ctx, e, &a);
 }
 
-/* A13: what a node must know that meets this entry. */
+/* Returns the feature level that a node needs to apply this entry (A13). */
 static unsigned entry_level(const struct event *e)
 {
     return e->kind == EV_LEVEL && e->num > event_level(e->kind) ? (unsigned)e->num : event_level(e->kind);
 }
 
-/* The coordinator's word at the opening of its term: what the journal put there, then what we gave it. */
+/* Applies a term's first entry. Its payload is the journal's header (node and session), followed by the
+ * coordinator's open_data. */
 static void apply_open(struct driver *d, const struct journal_entry *entry)
 {
     struct event e;
@@ -63,7 +64,7 @@ static void apply_open(struct driver *d, const struct journal_entry *entry)
     e.origin = node;
     e.session = session;
     e.num = entry->term;
-    e.time_ms = d->replica->st->time_ms; /* its author could not stamp it; windows measure from facts */
+    e.time_ms = d->replica->st->time_ms; /* OPEN has no timestamp, so keep the previous entry's */
     d->replica->opened = entry->index;
     apply_event(d, &e, entry);
     event_fini(&e);
@@ -81,7 +82,7 @@ static void apply_data(struct driver *d, const struct journal_entry *entry)
     if (err.rc == 0) {
         apply_event(d, &e, entry);
     } else {
-        /* Going on without it would make this node's state another one (S5). */
+        /* Skipping the entry would make this node's state diverge (S5). */
         base_fail_read(d->base, "journal entry", entry->index, &err);
     }
     event_fini(&e);
@@ -107,7 +108,7 @@ static void apply_upto(struct driver *d, uint64_t index)
         } else if (entry->kind == JOURNAL_DATA) {
             apply_data(d, entry);
         } else {
-            d->replica->listener.changed(d->replica->listener.ctx, false); /* other members */
+            d->replica->listener.changed(d->replica->listener.ctx, false); /* the members have changed */
         }
         d->replica->applied++;
     }
@@ -134,7 +135,7 @@ static void role(struct driver *d, const struct journal_action *a, bool known)
              a->role.node, (unsigned long long)a->role.term, a->text[0] ? ": " : "", a->text);
 }
 
-/* A job's number means something in one cluster only. */
+/* Handles this node's entry into a cluster. Job IDs are valid only within one cluster. */
 static void created(struct driver *d, const struct journal_action *a)
 {
     struct journal_status *status = malloc(sizeof *status);
@@ -147,10 +148,10 @@ static void created(struct driver *d, const struct journal_action *a)
     if (status->cluster.lo != d->cluster.lo || status->cluster.hi != d->cluster.hi) {
         d->cluster = status->cluster;
         d->replica->job_mark = 0;
-        d->replica->replayed = 0; /* nor does an entry's */
+        d->replica->replayed = 0; /* the same holds for entry indexes */
     } else if (journal_members(d->replica->j)->forced > d->persist->line && d->replica->job_mark > 0) {
-        /* A16, C2: what had been committed is lost, and other jobs have its numbers: which of them this
-         * daemon has begun already nobody can tell. Another one has begun none. */
+        /* A forced quorum discarded committed entries, so job IDs were reused (A16). This daemon cannot
+         * tell which jobs it has already started, but a new daemon has started none (C2). */
         base_fail(d->base, "quorum was forced on other nodes while this node was absent; clusterd is "
                            "exiting, because it must restart to rejoin the cluster");
     }
@@ -159,7 +160,7 @@ static void created(struct driver *d, const struct journal_action *a)
              a->text);
 }
 
-/* The others have given this node's place away: where an operator has removed it, its corosync goes, too. */
+/* Stops corosync too if the journal is set aside because an operator removed this node. */
 static void leave_corosync(struct driver *d)
 {
     if (replica_is_removed(d->replica) && d->base->p.member.ctx != NULL) {
@@ -227,7 +228,7 @@ int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actio
     ev->now_ms = d->base->now;
     if ((ev->type == JOURNAL_EV_TICK || ev->type == JOURNAL_EV_MESSAGE) && ev->now_ms > d->journal_ms &&
         ev->now_ms - d->journal_ms > ev->delay_ms) {
-        ev->delay_ms = ev->now_ms - d->journal_ms; /* this daemon was busy, or did not get the CPU */
+        ev->delay_ms = ev->now_ms - d->journal_ms; /* this daemon was busy or did not get the CPU */
     }
     d->unsettled = d->unsettled || ev->more;
     rc = journal_step(d->replica->j, ev, out);
@@ -256,9 +257,9 @@ void driver_tick(struct driver *d)
 void driver_drain(struct driver *d)
 {
     for (unsigned i = 0; i < d->persist->answers && !d->base->failed; i++) {
-        struct journal_event ev = d->persist->answer[i]; /* the array may move */
+        struct journal_event ev = d->persist->answer[i]; /* a copy, because the array may be reallocated */
 
-        base_clock(d->base); /* the disk has taken its time */
+        base_clock(d->base); /* disk I/O may have taken long */
         driver_feed(d, &ev, NULL);
         persist_answer_fini(&ev);
         d->persist->answer[i].type = JOURNAL_EV_TICK;
@@ -269,7 +270,7 @@ void driver_drain(struct driver *d)
     }
     d->persist->answers = 0;
     if (d->witness->news.type != 0 && !d->base->failed) {
-        struct journal_event ev = d->witness->news; /* what follows may begin the next I/O */
+        struct journal_event ev = d->witness->news; /* a copy, because the journal may start the next I/O */
 
         d->witness->news.type = 0;
         driver_feed(d, &ev, NULL);
@@ -314,7 +315,8 @@ void driver_begin_anew(struct driver *d, const char *why)
 {
     driver_resign(d);
     persist_set_aside(d->persist, why);
-    /* At once: the journal does not know, and would take a message for the store that is gone. */
+    /* Reload immediately, because the journal would otherwise accept messages for the store that was set
+     * aside. */
     persist_reload(d->persist);
 }
 
@@ -328,7 +330,7 @@ int driver_init(struct driver *d, struct err *err)
     rc = event_put(&open, "boot", d->base->cfg.boot);
     event_encode(&open, &d->open_data);
     event_fini(&open);
-    if (rc != 0 || d->open_data.failed) { /* half of it, committed, could be read by nobody ever */
+    if (rc != 0 || d->open_data.failed) { /* no node could ever decode a truncated entry */
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
     c.election_ms = d->base->cfg.election_ms;

@@ -1,6 +1,6 @@
 /*
- * driver.h - drives the journal: gives it events, and carries out what it orders: to send, to write, to apply
- * what is committed.
+ * driver.h - drives the journal: passes events to it, and carries out the resulting actions, such as
+ * sending, writing to disk and applying committed entries.
  */
 #ifndef CLUSTERD_SHELL_DRIVER_H
 #define CLUSTERD_SHELL_DRIVER_H
@@ -16,30 +16,32 @@ struct driver {
     struct trail *trail;
     struct persist *persist;
     struct witness_link *witness;
-    struct buf open_data;        /* what this node says when it opens a term */
-    uint64_t journal_ms;         /* the journal's deadline */
-    bool unsettled;              /* what was heard or proposed is to be written, and acted upon */
-    struct journal_uuid cluster; /* that the numbers of jobs belong to */
-    const char *broken; /* what core_check found, or a move that no rule allows: said once; NULL: nothing */
+    struct buf open_data;        /* payload of this node's OPEN entries */
+    uint64_t journal_ms;         /* when the journal needs its next tick */
+    bool unsettled;              /* received or proposed entries await a tick, which writes them */
+    struct journal_uuid cluster; /* the cluster to which the job IDs belong */
+    const char *broken;          /* the first inconsistency found in the state, logged once; or NULL */
 };
 
-/* Makes the replica's journal. */
+/* Creates the journal of this node's local state. */
 int driver_init(struct driver *d, struct err *err);
 void driver_fini(struct driver *d);
-/* One event into the journal; its actions are carried out, what they caused waits in persist. */
+/* Passes one event to the journal and carries out its actions. Their results are queued in `persist` until
+ * driver_drain(). */
 int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actions *out);
-/* Feeds what waits. */
+/* Passes the queued disk and witness results to the journal. */
 void driver_drain(struct driver *d);
-/* Time passes; what was heard and proposed is written. */
+/* Runs the journal's timers, and writes the entries received or proposed since the last tick. */
 void driver_tick(struct driver *d);
-/* True: there is something to drain or to write. */
+/* Returns true if driver_drain() or driver_tick() has work to do. */
 bool driver_is_busy(const struct driver *d);
-/* Proposes an event: RC_BUSY and the like when the journal cannot take it now. *index: where it would stand.
- */
+/* Appends an event to the journal, and sets *index to its position. Returns an error such as RC_BUSY if
+ * the journal cannot take it now. */
 int driver_propose(struct driver *d, const struct event *e, uint64_t *index);
-/* The coordinator steps down: the others need not wait for it to fall silent. */
+/* Resigns if this node is the coordinator, so that the others need not wait for a timeout. */
 void driver_resign(struct driver *d);
-/* A14: what this node holds is wrong: it is set aside, and the state comes from the others (A10). */
+/* Sets the journal aside because this node's state is wrong (A14). The state is then copied from the other
+ * nodes (A10). */
 void driver_begin_anew(struct driver *d, const char *why);
 
 #endif

@@ -6,7 +6,8 @@
 
 #define ORDERED_MS 10000
 
-/* Its number is the next of its session; EV_NODE_UP begins one (again, when the node was taken for down). */
+/* Returns true if the proposal has its session's next sequence number. Only EV_NODE_UP may begin a
+ * session, or restart one after the node was considered down. */
 static bool in_order(const struct intake *in, const struct event *e, bool *repeat)
 {
     const struct node *n = state_node(in->replica->st, e->origin);
@@ -22,10 +23,9 @@ static bool in_order(const struct intake *in, const struct event *e, bool *repea
     return e->seq == last.seq + 1;
 }
 
-/* A9: neither a daemon that is stopped, for a planned reboot or with its VMs running on, nor an order to
- * fence a node costs the others the quorum: a node's last word, or the order, is taken when they can do
- * without its vote. It is said again until then; by force where VMs run on and its time is nearly over, for
- * without a word their host would be fenced. */
+/* Delays a node's leave announcement, or a command to fence it, until the other nodes have quorum without
+ * its vote (A9). The sender repeats the proposal until then. EVF_FORCE skips the wait: a stopping daemon
+ * with running VMs uses it when time is nearly up, because its host would otherwise be fenced. */
 static bool may_take(struct intake *in, const struct event *e)
 {
     struct journal_event ev = {.type = JOURNAL_EV_MEMBER_LEAVES, .member = {e->node}};
@@ -57,7 +57,7 @@ bool intake_take(struct intake *in, uint32_t from, const void *data, size_t len)
     if (e.origin == from && e.session != 0 && (who == 'C' || (who == 'F' && e.node == from)) &&
         in_order(in, &e, &repeat) && may_take(in, &e)) {
         e.time_ms = in->base->p.clock.wall_ms(in->base->p.clock.ctx);
-        in->taken[from] = (struct taken){e.session, e.seq}; /* before: applying it looks here */
+        in->taken[from] = (struct taken){e.session, e.seq}; /* set before the entry is applied */
         taken = driver_propose(in->driver, &e, &index) == 0;
         if (!taken) {
             in->taken[from] = (struct taken){e.session, e.seq - 1};
@@ -72,11 +72,11 @@ void intake_applied(struct intake *in, const struct event *e, const struct appli
     const struct node *n = state_node(in->replica->st, e->origin);
 
     if (a->rc != 0 && e->seq != 0 && (n == NULL || n->session != e->session || n->seq < e->seq)) {
-        /* It did not count: it may come again. */
+        /* The rejection did not use up the sequence number, so the proposal may be sent again. */
         in->taken[e->origin <= NODES_MAX ? e->origin : 0].session = 0;
     }
     if (e->kind == EV_CMD_NODE_FENCE) {
-        in->ordered_ms = in->base->now; /* A9: it is in the state now, or was refused */
+        in->ordered_ms = in->base->now; /* the command is now applied or refused (A9) */
     }
 }
 

@@ -1,5 +1,7 @@
-/* intake.h - the coordinator's side of proposals: what it takes of a node's facts and commands, each once
- * (A1). */
+/*
+ * intake.h - the coordinator's side of proposals: appends each node's reports and commands to the journal
+ * exactly once (A1).
+ */
 #ifndef CLUSTERD_SHELL_INTAKE_H
 #define CLUSTERD_SHELL_INTAKE_H
 
@@ -9,18 +11,18 @@ struct intake {
     struct base *base;
     struct replica *replica;
     struct driver *driver;
-    /* What was appended of a node's in this term, so that a repeat is not appended again. */
+    /* Each node's last proposal that was appended in this term, to detect repeats. */
     struct taken {
-        uint64_t session, seq; /* session 0: as the state says */
+        uint64_t session, seq; /* session 0: use the values in the state */
     } taken[NODES_MAX + 1];
-    node_set ordered;    /* A9: their votes are to rest, for an order to fence them, … */
-    uint64_t ordered_ms; /* … which is in the state by then */
+    node_set ordered;    /* nodes whose votes are suspended for a fence command (A9) */
+    uint64_t ordered_ms; /* by then that command has reached the state */
 };
 
-/* True when it was appended or was known already. */
+/* Appends a node's encoded proposal. Returns true if it was appended now or earlier. */
 bool intake_take(struct intake *in, uint32_t from, const void *data, size_t len);
 void intake_applied(struct intake *in, const struct event *e, const struct applied *a);
-/* A new term: what was taken before says nothing. */
+/* Resets the record of appended proposals at the start of a term. */
 void intake_begin(struct intake *in);
 
 #endif

@@ -2,20 +2,20 @@
 
 #include "core/timing.h"
 
-#define RING_MS      2000 /* a new ring's quorum and first words are known then */
-#define HUNG_MS      1500 /* it is looked at each second (presence_next_ms) */
-#define LISTEN_MS    1500 /* an election is over then; the least timeout's half is later */
-#define FORMED_MS    1200 /* a new ring may take so long of that */
-#define SPARED_MS    2000 /* where no term is open it says something each second (say_ailments()) */
-#define STEADY_MS    200  /* the first words after a gap were said before it: then comes the next ring */
-#define LATE_PERCENT 20   /* corosync may hand over what was said when the ring still was whole */
+#define RING_MS      2000 /* time for a new ring's quorum and first messages to arrive */
+#define HUNG_MS      1500 /* checks normally run every second (presence_next_ms) */
+#define LISTEN_MS    1500 /* enough for an election, and less than half the minimum timeout */
+#define FORMED_MS    1200 /* the part of LISTEN_MS available for forming a ring */
+#define SPARED_MS    2000 /* without an open term, say_ailments() sends every second */
+#define STEADY_MS    200  /* the first messages after a gap are old, and a ring change may follow */
+#define LATE_PERCENT 20   /* corosync may deliver messages from before a partition */
 
 static uint64_t percent_ms(const struct lease *l, unsigned percent)
 {
     return (uint64_t)replica_known(l->replica)->opt.no_quorum_timeout_ms * percent / 100;
 }
 
-/* ---- the last moment that counts ---- */
+/* ---- the last contact with a majority ---- */
 
 bool lease_hangs(const struct lease *l)
 {
@@ -28,10 +28,12 @@ uint64_t lease_listens_ms(const struct lease *l)
 }
 
 /*
- * The last moment at which a ring was formed, or a word of this node's own came back from it, that has the
- * quorum by corosync's count and by that of the voters in it. For as long as that is now nobody else can
- * decide about this node's VMs, whatever keeps it, or all, from an open term: a full disk, slow ones, or
- * daemons that are stopped.
+ * Returns the last moment when this node was known to be in a majority ring, or 0. Such a ring has quorum
+ * by both corosync's and the journal's votes. The evidence is the ring's formation, or the delivery of one
+ * of this node's own messages.
+ *
+ * While that holds, no other node can take over this node's VMs, even if a full disk, slow disks or
+ * stopped daemons prevent an open term.
  */
 static uint64_t gathered_ms(const struct lease *l)
 {
@@ -39,7 +41,7 @@ static uint64_t gathered_ms(const struct lease *l)
     uint64_t own;
 
     if (!l->presence->quorate || lease_hangs(l) || l->base->now < lease_listens_ms(l)) {
-        return 0; /* who has just woken reads what was said long ago */
+        return 0; /* after a hang, the messages being read are old */
     }
     if (2 * here <= all || journal_others_went_on(l->replica->j)) {
         return 0;
@@ -56,8 +58,7 @@ bool lease_is_spared(const struct lease *l)
     return !journal_is_open(l->replica->j) && l->base->now <= gathered_ms(l) + SPARED_MS;
 }
 
-/* Of what the rule counts by (S2) the last moment, by the time-out that holds now: it may just have changed.
- */
+/* Combines both kinds of contact (S2). It uses the current timeout, which may just have changed. */
 static uint64_t last_ms(const struct lease *l, uint64_t open, uint64_t gathered)
 {
     uint64_t late = percent_ms(l, LATE_PERCENT);
@@ -72,18 +73,19 @@ static uint64_t open_ms(const struct lease *l)
     return open > l->open_ms ? open : l->open_ms;
 }
 
-/* As far as it was looked at; an open term is asked anew. */
+/* Uses the ring evidence from the last check, but queries the open term again. */
 uint64_t lease_heard_ms(const struct lease *l)
 {
     uint64_t heard = last_ms(l, open_ms(l), l->gathered_ms), held = l->pulse->held_ms;
 
     held = (held > l->pulse->since_ms ? held : l->pulse->since_ms) + PULSE_LATE_MS;
-    return l->pulse->bound && held < heard ? held : heard; /* W1 */
+    return l->pulse->bound && held < heard ? held : heard; /* a watchdog needs answered heartbeats (W1) */
 }
 
-/* ---- the end ---- */
+/* ---- expiry ---- */
 
-/* By how much: corosync's own times grow with the number of nodes (corosync.conf(5), token_coefficient). */
+/* Returns how much a slow corosync extends the lease. Its timeouts grow with the number of nodes
+ * (corosync.conf(5), token_coefficient). */
 static uint64_t late_ms(const struct lease *l)
 {
     uint64_t ring = l->base->p.msg.ring_ms(l->base->p.msg.ctx) + RING_MS,
@@ -96,7 +98,7 @@ uint32_t lease_slow_ring_ms(const struct lease *l)
 {
     uint32_t ring = l->base->p.msg.ring_ms(l->base->p.msg.ctx);
 
-    return late_ms(l) > 0 && ring > RING_MS ? ring : 0; /* else it is the option that is short */
+    return late_ms(l) > 0 && ring > RING_MS ? ring : 0; /* otherwise the cause is a short option value */
 }
 
 uint64_t lease_after_ms(const struct lease *l, unsigned percent)
@@ -117,8 +119,8 @@ uint32_t lease_whole_ms(const struct lease *l)
 }
 
 /*
- * When VMs begin to be ended. What this node's own words prove is counted from earlier, as they may come late
- * (last_ms()), so the guests' time would begin while corosync is still taking a dead host out of that ring.
+ * Self-fencing also waits for corosync to finish removing a dead host. Ring evidence is backdated
+ * (last_ms()), so the guests' shutdown could otherwise begin during that removal.
  */
 uint64_t lease_begin_ms(const struct lease *l)
 {
@@ -128,8 +130,8 @@ uint64_t lease_begin_ms(const struct lease *l)
     return l->presence->quorate && !l->pulse->bound && ring > begin ? ring : begin;
 }
 
-/* Who has hung listens until then: for as long as corosync may be taking a dead host out of its ring, unless
- * it says that the quorum is lost. */
+/* Returns the end of the waiting period after a hang. It covers corosync's time to remove a dead host,
+ * unless corosync reports that quorum is lost. */
 static uint64_t listen_end_ms(const struct lease *l)
 {
     uint64_t ring =
@@ -145,15 +147,16 @@ uint64_t lease_end_ms(const struct lease *l)
     return begin > listen ? begin : listen;
 }
 
-/* Only what was heard counts: how long the journal waits for a silent coordinator is a local setting. */
+/* Depends only on the last contact, because the journal's timeout for a silent coordinator is a local
+ * setting. */
 bool lease_is_over(const struct lease *l)
 {
     return l->base->now >= lease_end_ms(l);
 }
 
-/* ---- looking ---- */
+/* ---- checking ---- */
 
-/* Looks, once for each event; whether there is news. */
+/* Records the latest contact. Returns true if the start of the lease has advanced. */
 static bool hear(struct lease *l)
 {
     uint64_t before = last_ms(l, l->open_ms, l->gathered_ms);
@@ -165,9 +168,9 @@ static bool hear(struct lease *l)
 }
 
 /*
- * A daemon that hung, on its disk for instance, has heard nobody for as long, though all is well: what they
- * said waits for it, or an election is to come. So it listens first; once more when its disk has taken that
- * time too, but no more often, for a disk may hang again and again.
+ * Starts a waiting period after this daemon hung, for example on its disk. The cluster may be healthy,
+ * with messages queued or an election pending. The period is repeated only once if the daemon hangs again,
+ * because a disk may hang indefinitely often.
  */
 static void listen(struct lease *l, bool news)
 {

@@ -1,12 +1,13 @@
 /*
- * lease.h - until when the VMs of this node may run without a word of the majority (S2): for so long after
- * the last moment at which it was in an open term, or in a ring with a majority of the voters, nobody else
- * starts them.
+ * lease.h - computes how long this node's VMs may run without contact with a majority (S2).
  *
- * Where the others rely on this node's watchdog only answered heartbeats count (W1): it bites soon after.
+ * The lease starts at the last moment when the node was in an open term, or in a corosync ring with a
+ * majority of the voters. No other node starts its VMs before the lease expires. If the other nodes rely
+ * on this node's watchdog, only answered heartbeats count (W1), and the watchdog fires soon after the
+ * expiry.
  *
- * Where corosync is slow all of that is later: who heard nobody while it took a dead host out of its ring is
- * not cut off.
+ * The lease is longer if corosync is slow, because silence while corosync removes a dead host does not
+ * mean that this node is isolated.
  */
 #ifndef CLUSTERD_SHELL_LEASE_H
 #define CLUSTERD_SHELL_LEASE_H
@@ -19,38 +20,39 @@ struct lease {
     struct replica *replica;
     struct presence *presence;
     struct pulse *pulse;
-    uint64_t woke_ms;              /* this daemon had hung until then */
+    uint64_t woke_ms;              /* when this daemon last resumed after hanging */
     uint64_t open_ms;              /* the last moment in an open term */
-    uint64_t gathered_ms;          /* … in a ring with a majority of the voters; 0: never */
-    uint64_t looked_ms, listen_ms; /* nothing is ended before listen_ms */
-    unsigned listened;             /* so often it has begun to, after it had hung, since it heard something */
+    uint64_t gathered_ms;          /* the last moment in a ring with a majority of the voters, or 0 */
+    uint64_t looked_ms, listen_ms; /* the last check; no VM is stopped before listen_ms */
+    unsigned listened;             /* waiting periods after a hang, since the last contact */
 };
 
-/* Looks at who is heard. */
+/* Updates the lease from the latest contact with other nodes. */
 void lease_consider(struct lease *l);
-/* The last moment that counts. */
+/* Returns the start of the lease: the last contact with a majority. */
 uint64_t lease_heard_ms(const struct lease *l);
-/* When so much of no_quorum_timeout_ms is over since then. */
+/* Returns the time when this percentage of no_quorum_timeout_ms has passed since the start of the lease. */
 uint64_t lease_after_ms(const struct lease *l, unsigned percent);
-/* How long that has been over altogether, up to AGENT_LOOK_MS. A host that is too slow to end its VMs in time
- * has as long again for the next try: else each would be cut short like the one before. */
+/* Returns how long ago the whole timeout expired, at most AGENT_LOOK_MS. A slow host's next attempt to
+ * stop a VM gets this much time, or every attempt would time out like the previous one. */
 uint32_t lease_past_ms(const struct lease *l);
-/* How long it lasts after the last answered heartbeat: then all VMs have ended. */
+/* Returns the time from the last answered heartbeat until all VMs are stopped. */
 uint32_t lease_whole_ms(const struct lease *l);
-/* When VMs begin to be ended; and when they do, where this daemon has hung and listens first. */
+/* lease_begin_ms() returns when self-fencing is due. lease_end_ms() returns when it actually starts, which
+ * is later if this daemon hung and must first read its queued messages. */
 uint64_t lease_begin_ms(const struct lease *l);
 uint64_t lease_end_ms(const struct lease *l);
-/* It is over: S2's end has begun here, and there is no new launch. */
+/* Returns true if the lease has expired: self-fencing is in progress (S2), and no VM may start. */
 bool lease_is_over(const struct lease *l);
-/* There is no open term here, and this node is in a ring with a majority of the voters: nobody else can
- * decide about its VMs, and they run on. */
+/* Returns true if no term is open but this node's ring has a majority of the voters. No other node can
+ * then take over its VMs, so they keep running. */
 bool lease_is_spared(const struct lease *l);
-/* This daemon has stood still since its last look, on its disk as a rule. */
+/* Returns true if this daemon has hung since the last check, usually on disk I/O. */
 bool lease_hangs(const struct lease *l);
-/* Until then who has just hung listens to what was said meanwhile; 0: it never did. */
+/* Returns until when this daemon reads queued messages after its last hang, or 0 if it never hung. */
 uint64_t lease_listens_ms(const struct lease *l);
-/* What corosync needs to take a dead host out of its ring (ms), where that is so long that a node without
- * quorum ends its VMs later than no_quorum_timeout_ms says; else 0. */
+/* Returns corosync's time to remove a dead host, if that delays self-fencing beyond no_quorum_timeout_ms;
+ * otherwise 0. */
 uint32_t lease_slow_ring_ms(const struct lease *l);
 
 #endif

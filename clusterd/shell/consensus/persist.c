@@ -6,7 +6,7 @@
 
 #define RELOAD_MS     1000
 #define RELOAD_MAX_MS 10000
-#define HEAR_MS       3000 /* who hung over the last try hears that all is well before the next one (S2) */
+#define HEAR_MS       3000 /* after a hung attempt, time to renew the lease before the next one (S2) */
 
 void persist_answer_fini(struct journal_event *ev)
 {
@@ -41,7 +41,7 @@ static void add_answer(struct persist *ps, const struct journal_event *ev)
 
 /* ---- writing ---- */
 
-/* The state as a snapshot says it; NULL: the daemon stops. */
+/* Decodes a snapshot. On failure, fails the shell and returns NULL. */
 static struct state *snapshot_state(struct persist *ps, const struct journal_snapshot *s, const uint8_t *blob)
 {
     struct err err = ERR_INIT;
@@ -67,7 +67,7 @@ void persist_write(struct persist *ps, const struct journal_persist *p)
     int rc = RC_IO;
 
     if (p->install != NULL && (fresh = snapshot_state(ps, p->install, p->blob)) == NULL) {
-        return; /* what cannot be read is not stored either */
+        return; /* an unreadable snapshot is not stored */
     }
     if (ps->is_void) {
         fsync_failed = true;
@@ -114,7 +114,7 @@ void persist_take_snapshot(struct persist *ps)
     s.size = blob.len;
     s.digest = hash_bytes((struct hash){0, 0}, blob.data, blob.len);
     rc = ps->base->p.store.snapshot(ps->base->p.store.ctx, &s, blob.data, &fsync_failed, &err);
-    base_clock(ps->base); /* C2: what was heard before may be old by now */
+    base_clock(ps->base); /* the write took time, so the last contact may be stale (C2) */
     if (rc != 0) {
         base_log(ps->base, LOG_L_ERROR, "cannot write the journal snapshot: %s", err.msg);
         ps->is_void = ps->is_void || fsync_failed;
@@ -133,8 +133,9 @@ int persist_copy_snapshot(struct persist *ps, uint64_t index, uint64_t offset, v
     int rc = ps->base->p.store.snapshot_read(ps->base->p.store.ctx, index, offset, out, len);
 
     if (rc == RC_CORRUPT) {
-        /* Nobody can be brought up to date with it. This node is still whole in memory, and may be needed for
-         * a majority: a new one takes its place; what else the disk has lost shows at the next start. */
+        /* A corrupt snapshot cannot bring other nodes up to date. This node's memory is intact and its
+         * vote may be needed, so it only replaces the snapshot. Other damage is detected at the next
+         * start. */
         base_log(ps->base, LOG_L_ERROR,
                  "alarm: the snapshot of the cluster state (at change %llu) is corrupt on disk; taking a new "
                  "snapshot; check this host's disk",
@@ -150,7 +151,7 @@ void persist_read_snapshot(struct persist *ps, uint64_t index, uint64_t offset, 
     uint8_t *piece = malloc(len ? len : 1);
 
     if (piece != NULL && persist_copy_snapshot(ps, index, offset, piece, len) == 0) {
-        ev.data.data = piece; /* owned by the event, persist_answer_fini() */
+        ev.data.data = piece; /* freed by persist_answer_fini() */
         ev.data.len = len;
     } else {
         free(piece);
@@ -162,23 +163,24 @@ void persist_read_snapshot(struct persist *ps, uint64_t index, uint64_t offset, 
 
 void persist_reload_in(struct persist *ps, uint64_t ms)
 {
-    base_clock(ps->base); /* the last try is over */
+    base_clock(ps->base); /* count from the end of the last attempt */
     ps->reload_ms = ps->base->now + (lease_hangs(ps->lease) && ms < HEAR_MS ? HEAR_MS : ms);
 }
 
-/* Gives the journal what the store holds; the state follows where the store is ahead of it or began anew. */
+/* Loads the store's contents into the journal. The state is replaced too if the store is empty or has a
+ * newer snapshot. */
 static int adopt(struct persist *ps, const struct journal_load *load)
 {
     struct journal_event ev = {.type = JOURNAL_EV_START};
     struct state *fresh = NULL;
-    uint64_t applied = ps->replica->rebuild ? 0 : ps->replica->applied; /* of what is stored now */
+    uint64_t applied = ps->replica->rebuild ? 0 : ps->replica->applied; /* within the stored journal */
     int rc = journal_load(ps->replica->j, load);
 
     if (rc != 0) {
         return rc;
     }
     if (load->incarnation == 0) {
-        ps->replica->rebuild = true; /* A10: this node takes the state from the others */
+        ps->replica->rebuild = true; /* the state will be copied from the other nodes (A10) */
     } else if (load->snapshot.index > applied) {
         fresh = snapshot_state(ps, &load->snapshot, load->blob);
         if (fresh == NULL) {
@@ -205,8 +207,8 @@ int persist_start(struct persist *ps, const struct journal_load *load, struct er
     return rc;
 }
 
-/* The disk is gone, or its file system has turned read-only. An end of this daemon would get the host fenced,
- * and its VMs with it: it stays, says what ails it, and tries again. */
+/* Schedules a retry after the disk disappeared or became read-only. Exiting would get the host fenced and
+ * kill its VMs, so the daemon keeps running and reports the problem. */
 static void wait_for_disk(struct persist *ps, const char *what, const struct err *err)
 {
     char text[sizeof ps->error];
@@ -222,7 +224,7 @@ static void wait_for_disk(struct persist *ps, const char *what, const struct err
     persist_reload_in(ps, ps->reload_pause_ms);
 }
 
-/* A16: the line that this daemon has been in, whatever its journal forgets. */
+/* Remembers the last forced term, which would be lost when the journal is set aside (A16). */
 static void note_line(struct persist *ps)
 {
     uint64_t line = journal_members(ps->replica->j)->forced;
@@ -261,7 +263,7 @@ void persist_reload(struct persist *ps)
         return;
     }
     ps->reload_ms = NEVER;
-    note_line(ps); /* the store may set itself aside */
+    note_line(ps); /* loading may set a damaged store aside */
     memset(&load, 0, sizeof load);
     rc = ps->base->p.store.load(ps->base->p.store.ctx, &load, &err);
     if (rc == RC_IO) {
@@ -272,7 +274,7 @@ void persist_reload(struct persist *ps)
         base_fail(ps->base, "the journal cannot be used: %s", rc_key(rc));
     } else if (ps->reload_pause_ms != 0) {
         ps->reload_pause_ms = 0;
-        ps->error[0] = '\0'; /* that it could not be read; the next write tells whether that works */
+        ps->error[0] = '\0'; /* reading works again; the next write reports any write error */
     }
     journal_load_fini(&load);
 }

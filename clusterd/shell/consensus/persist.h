@@ -1,6 +1,6 @@
 /*
- * persist.h - the journal on this host's disk: what is written and read for it, snapshots of the state, and a
- * disk that fails (A4, A10).
+ * persist.h - does the journal's disk I/O: writes entries and snapshots, reloads the store, and handles
+ * disk failures (A4, A10).
  */
 #ifndef CLUSTERD_SHELL_PERSIST_H
 #define CLUSTERD_SHELL_PERSIST_H
@@ -11,33 +11,33 @@ struct persist {
     struct base *base;
     struct replica *replica;
     struct lease *lease;
-    struct journal_event *answer; /* owned; what became of it, for the journal: driver.c feeds them */
+    struct journal_event *answer; /* owned; I/O results, which driver.c passes to the journal */
     unsigned answers, answers_cap;
-    uint64_t reload_ms;       /* the store is to be read again then; NEVER */
-    uint32_t reload_pause_ms; /* … after so long, since it could not be; 0: it could */
-    bool is_void;             /* an fsync failed outside of a write: the next one says so */
-    char error[1100];         /* of the last write, for people; empty: it went well */
-    uint64_t line; /* the last forced term of this daemon's history (A16), once that was set aside */
-    char aside_why[JOURNAL_TEXT_MAX]; /* the store is to be set aside before it is read; empty: it is not */
+    uint64_t reload_ms;       /* when to reload the store, or NEVER */
+    uint32_t reload_pause_ms; /* current retry delay after failed reloads; 0 if none failed */
+    bool is_void;             /* a snapshot's fsync failed, so the next write reports that failure */
+    char error[1100];         /* the last disk error, for the status; empty after a success */
+    uint64_t line;            /* the last forced term in any journal that this daemon discarded (A16) */
+    char aside_why[JOURNAL_TEXT_MAX]; /* if not empty, why the store must be set aside before reloading */
 };
 
 void persist_fini(struct persist *ps);
-/* Takes over what the store had at the start. 0, or err says why it cannot be used. */
+/* Loads the store's contents at startup. Returns 0, or sets err if they cannot be used. */
 int persist_start(struct persist *ps, const struct journal_load *load, struct err *err);
 void persist_write(struct persist *ps, const struct journal_persist *p);
 void persist_take_snapshot(struct persist *ps);
 void persist_read_snapshot(struct persist *ps, uint64_t index, uint64_t offset, size_t len);
-/* Copies a piece of the stored snapshot. Not 0: it is not there (any more), or damaged: then it is taken
- * anew. */
+/* Copies a part of the stored snapshot. Fails if the snapshot is gone or damaged; a damaged one is
+ * replaced by a new snapshot. */
 int persist_copy_snapshot(struct persist *ps, uint64_t index, uint64_t offset, void *out, size_t len);
-/* The store is read again in so many ms. */
+/* Schedules a reload of the store after `ms`. */
 void persist_reload_in(struct persist *ps, uint64_t ms);
-/* Reads it when that is due. */
+/* Reloads the store if a reload is due. */
 void persist_reload(struct persist *ps);
-/* What this node holds is wrong, or counts no more. True when it is set aside; else it is tried again before
- * anything is read. */
+/* Moves a wrong or obsolete journal aside. Returns false on failure; the move is then retried before the
+ * next reload. */
 bool persist_set_aside(struct persist *ps, const char *why);
-/* Ends what an answer owns. */
+/* Frees the data owned by a queued result. */
 void persist_answer_fini(struct journal_event *ev);
 
 #endif

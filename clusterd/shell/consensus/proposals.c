@@ -9,15 +9,15 @@
 #include "common/cleanup.h"
 
 #define WINDOW         64    /* maximum number of proposals in flight */
-#define RESEND_MS      300   /* they are sent again when nothing came back for so long */
-#define COMMAND_MS     10000 /* a command that was not committed by then is answered: timed out */
-#define COMMAND_MAX_MS 25000 /* the same while messages are slow; a client waits for 30 s */
+#define RESEND_MS      300   /* proposals are resent after this time without progress */
+#define COMMAND_MS     10000 /* a command that is not committed within this time fails */
+#define COMMAND_MAX_MS 25000 /* the upper limit while messages are slow; clients wait 30 s */
 
-/* A commit takes four messages. Only the current delay counts: after a delay that is over, a node that leaves
- * must still repeat its last proposal within seconds (A9). */
+/* A commit takes four messages. Timeouts use only the current message delay, because a leaving node must
+ * repeat its last proposal within seconds once a delay is over (A9). */
 #define COMMIT_STEPS 4
 
-/* After an announcement that was refused: twice as long each time, 16 s at most: each try is an entry. */
+/* The delay after a rejected EV_NODE_UP. It doubles up to 16 s, because each attempt adds a journal entry. */
 #define UP_PAUSE_MS  1000u
 #define UP_DOUBLINGS 4
 
@@ -96,7 +96,7 @@ void proposals_fini(struct proposals *q)
     }
 }
 
-/* ---- answers ---- */
+/* ---- answering clients ---- */
 
 static void answer(struct proposals *q, struct proposal *p, int rc, const struct err *err, uint64_t op)
 {
@@ -106,7 +106,8 @@ static void answer(struct proposals *q, struct proposal *p, int rc, const struct
     }
 }
 
-/* What the state has of ours is answered. e: what was applied; NULL: it came with a snapshot. */
+/* Dequeues the proposals that the state already contains, and answers their clients. `e` is the applied
+ * event, or NULL after a snapshot. */
 static void settle(struct proposals *q, const struct event *e, const struct applied *a)
 {
     const struct node *n = state_node(q->replica->st, q->base->cfg.self);
@@ -120,7 +121,7 @@ static void settle(struct proposals *q, const struct event *e, const struct appl
         if (e != NULL && e->origin == q->base->cfg.self && e->session == q->base->cfg.session &&
             e->seq == q->queue->seq) {
             answer(q, q->queue, a->rc, a->rc ? &a->err : NULL, a->op);
-        } else { /* it came with a snapshot */
+        } else { /* a snapshot skipped the entry, so its result is unknown */
             err_set(&unseen, RC_TIMED_OUT,
                     "this node did not receive the result of the command; the command may have taken effect");
             err_hint(&unseen, "to check whether it took effect, run: clusterctl events");
@@ -151,7 +152,7 @@ void proposals_caught_up(struct proposals *q)
     settle(q, NULL, NULL);
 }
 
-/* The same request (its number stays), said anew. */
+/* Replaces a queued proposal's event, keeping its sequence number. */
 static void replace(struct proposal *p, struct event *e)
 {
     struct buf b = BUF_INIT;
@@ -167,8 +168,8 @@ static void replace(struct proposal *p, struct event *e)
     p->len = b.len;
 }
 
-/* Nobody waits for the command any more: where it has not been taken yet, it shall not happen hours later,
- * when the quorum is back. */
+/* Replaces a timed-out command with EV_WITHDRAWN, so that it cannot take effect hours later when quorum
+ * returns. */
 static void withdraw(struct proposals *q, struct proposal *p)
 {
     struct event old, e;
@@ -213,7 +214,7 @@ static void expire(struct proposals *q)
     }
 }
 
-/* ---- what this node says of itself ---- */
+/* ---- announcing this node ---- */
 
 static int put_userspace(const struct proposals *q, struct event *e)
 {
@@ -222,7 +223,7 @@ static int put_userspace(const struct proposals *q, struct event *e)
     return n != 0 ? event_putf(e, "userspace", "%llu", (unsigned long long)n) : 0;
 }
 
-/* The state does not have this daemon as a member that is there: say so, again and again. */
+/* Proposes EV_NODE_UP until the state shows this daemon's session as joining or online. */
 static void announce(struct proposals *q)
 {
     const struct node *n = state_node(q->replica->st, q->base->cfg.self);
@@ -266,7 +267,7 @@ static void announce(struct proposals *q)
     q->up_refused = 0;
 }
 
-/* A9: where corosync reaches this node is part of what all know, once the cluster's level has it. */
+/* Reports this node's corosync address and soft reboot count when they differ from the state (A9). */
 static void announce_address(struct proposals *q)
 {
     const struct node *n = replica_self(q->replica);
@@ -325,27 +326,28 @@ bool proposals_flush(struct proposals *q)
     }
     for (struct proposal *p = q->queue; p != NULL && (p->seq < q->queue->seq + WINDOW || !known);
          p = p->next) {
-        /* Nothing of an unknown session is taken before its EV_NODE_UP, so that must pass a full window. */
+        /* The coordinator accepts nothing from an unknown session before its EV_NODE_UP, so that event may
+         * bypass a full window. */
         if (p->seq <= q->sent_seq || (p->seq >= q->queue->seq + WINDOW && p->kind != EV_NODE_UP)) {
             continue;
         }
         if (p->kind == EV_NODE_UP && q->up_refused > 0 && q->base->now < q->up_ms) {
-            q->sent_seq = p->seq; /* as if it were sent: it is looked at again with the others */
+            q->sent_seq = p->seq; /* skip it until the next resend */
             q->sent_ms = q->base->now;
             continue;
         }
         if (own) {
             if (!intake_take(q->intake, q->base->cfg.self, p->data, p->len)) {
-                continue; /* what it cannot take now comes again; a new EV_NODE_UP behind it may pass */
+                continue; /* retried later; a later EV_NODE_UP may still be accepted */
             }
-            q->sent_seq = p->seq; /* it is still there: what it caused waits (persist.h) */
+            q->sent_seq = p->seq; /* p is still valid, because the disk result is queued (persist.h) */
             q->sent_ms = q->base->now;
             done = true;
             continue;
         }
         send_proposal(q, p);
         q->sent_seq = p->seq;
-        if (p == q->queue) { /* what is new must not put off what was lost */
+        if (p == q->queue) { /* new proposals must not delay resending a lost one */
             q->sent_ms = q->base->now;
         }
         done = true;

@@ -1,20 +1,20 @@
 /*
- * proposals.h - this node's facts and commands: each has a number, and is sent to the coordinator until it is
- * seen committed (A1). The first one announces this daemon.
+ * proposals.h - numbers this node's reports and commands, and resends each to the coordinator until it is
+ * committed (A1). The first proposal, EV_NODE_UP, announces this daemon.
  */
 #ifndef CLUSTERD_SHELL_PROPOSALS_H
 #define CLUSTERD_SHELL_PROPOSALS_H
 
 #include "shell/consensus/intake.h"
 
-#define QUEUE_MAX 256 /* proposals that wait; beyond it commands are refused */
+#define QUEUE_MAX 256 /* commands are refused while this many proposals are queued */
 
-/* A fact or command of this node that is not seen committed yet. */
+/* A report or command of this node that is not yet known to be committed. */
 struct proposal {
     struct proposal *next;
     uint64_t seq;
     enum event_kind kind;
-    uint64_t request, asked_ms; /* a command that waits for its answer; request 0: none */
+    uint64_t request, asked_ms; /* for a command: its request and start time; otherwise request is 0 */
     size_t len;
     uint8_t *data; /* owned; the encoded event */
 };
@@ -26,29 +26,32 @@ struct proposals {
     struct intake *intake;
     struct proposal *queue, **queue_end;
     unsigned queued;
-    uint64_t seq;                 /* the last one given */
-    uint64_t sent_seq, sent_term; /* sent up to here, to the coordinator of this term */
-    uint64_t sent_ms;             /* the last time that something was sent or acknowledged */
-    uint64_t up_ms;               /* EV_NODE_UP is not proposed before, … */
-    unsigned up_refused;          /* … and was refused so often in a row */
-    uint64_t up_after;            /* the session of ours that the one which waits names (N1) */
-    bool announced;               /* the applied state has had this session */
+    uint64_t seq;                 /* the last sequence number assigned */
+    uint64_t sent_seq, sent_term; /* the last proposal sent, and the term in which it was sent */
+    uint64_t sent_ms;             /* when a proposal was last sent or acknowledged */
+    uint64_t up_ms;               /* earliest time to propose EV_NODE_UP again */
+    unsigned up_refused;          /* consecutive rejections of EV_NODE_UP */
+    uint64_t up_after;            /* the previous session that the queued EV_NODE_UP names (N1) */
+    bool announced;               /* the applied state has contained this session */
 };
 
 void proposals_init(struct proposals *q, struct base *base, struct replica *replica, struct outbox *outbox,
                     struct intake *intake);
 void proposals_fini(struct proposals *q);
-/* Gives e (borrowed) its number and queues it. request: 0, or the command's. */
+/* Assigns e (borrowed) a sequence number and queues a copy. `request` identifies a client's command, or is
+ * 0. */
 int propose(struct proposals *q, struct event *e, uint64_t request);
-/* Proposes `fact` as this node's, with this subject and text (NULL: none). It must have no text or pairs. */
+/* Proposes a copy of `fact` with this node's ID, the subject and the text (may be NULL). `fact` itself
+ * must have no text or key-value pairs. */
 int propose_about(struct proposals *q, const char *subject, const struct event *fact, const char *text);
-/* One of this kind is not seen committed yet. */
+/* Returns true if a proposal of this kind is still queued. */
 bool proposal_waits(const struct proposals *q, enum event_kind kind);
-/* Sends what is due; announces this session when the state does not know it. True when something was done. */
+/* Sends the proposals that are due, and announces this session if the state lacks it. Returns true if
+ * anything was sent. */
 bool proposals_flush(struct proposals *q);
-/* The entry e was applied: what was ours is answered. */
+/* Handles an applied entry: dequeues this node's committed proposals and answers their clients. */
 void proposals_applied(struct proposals *q, const struct event *e, const struct applied *a);
-/* The state came with a snapshot. */
+/* Like proposals_applied(), after the state was replaced by a snapshot. */
 void proposals_caught_up(struct proposals *q);
 uint64_t proposals_next_ms(const struct proposals *q);
 

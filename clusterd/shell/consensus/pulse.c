@@ -1,11 +1,11 @@
 #include "shell/consensus/pulse.h"
 
-#define ASKED_MS 5000 /* for so long a node that fell silent is answered */
+#define ASKED_MS 5000 /* a node that falls silent is still answered for this long */
 
-/* ---- what this node answers ---- */
+/* ---- answering other nodes ---- */
 
-/* An entry that may lose a node for good: after it is stored here, nobody is answered before it is applied.
- */
+/* Returns true if the entry may declare a node lost. While such an entry is stored but not applied, no
+ * heartbeat is answered. */
 static bool may_lose(const struct journal_entry *entry)
 {
     struct event e;
@@ -39,7 +39,8 @@ static bool counts(const struct pulse *p, uint32_t id)
     return n != NULL && n->state != NODE_UNCLEAN && n->state != NODE_OFFLINE;
 }
 
-/* As coordinator it answers what it had heard before a majority answered itself: nobody else led then. */
+/* Selects the heartbeats to answer. A coordinator answers only those received before a majority last
+ * acknowledged it, because no other coordinator can have existed then. */
 static void answer(struct pulse *p, uint32_t first, uint32_t last)
 {
     uint64_t until = replica_leads(p->replica) ? journal_heard_ms(p->replica->j) : p->base->now;
@@ -54,9 +55,10 @@ static void answer(struct pulse *p, uint32_t first, uint32_t last)
     }
 }
 
-/* ---- whether it is answered ---- */
+/* ---- answers to this node ---- */
 
-/* Majorities of one set have a voter in common, and so have those of two sets that follow each other (A9). */
+/* Answers count only from voters with the same member list. Two majorities of one list, or of two
+ * consecutive lists, always share a voter (A9). */
 static uint64_t members_hash(const struct pulse *p)
 {
     const struct journal_members *m = journal_members(p->replica->j);
@@ -69,7 +71,8 @@ static uint64_t members_hash(const struct pulse *p)
     return h;
 }
 
-/* The newest heartbeat that voters with a majority of the votes have answered, or a later one. */
+/* Returns the newest send time such that a majority of the votes has answered that heartbeat or a later
+ * one. */
 static uint64_t majority_ms(const struct pulse *p)
 {
     const struct journal_members *m = journal_members(p->replica->j);
@@ -97,7 +100,7 @@ static void hold(struct pulse *p, uint64_t ms)
     p->held_ms = ms > p->held_ms && ms <= p->base->now ? ms : p->held_ms;
 }
 
-/* ---- words ---- */
+/* ---- messages ---- */
 
 void pulse_head(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members)
 {
@@ -141,7 +144,7 @@ void pulse_consider(struct pulse *p)
         return;
     }
     if (replica_leads(p->replica) &&
-        counts(p, p->base->cfg.self)) { /* not one that is to be fenced by order */
+        counts(p, p->base->cfg.self)) { /* not if an operator has ordered its fencing */
         hold(p, journal_heard_ms(p->replica->j));
     }
     if (p->base->now >= p->next_ms) {
@@ -173,7 +176,8 @@ bool pulse_heard(struct pulse *p, uint32_t from, struct rd *r)
         return false;
     }
     if (beat.sent_ms != 0) {
-        answer(p, from, from); /* the one before: by now a coordinator may, and it would be forgotten */
+        answer(p, from,
+               from); /* a coordinator may answer the previous heartbeat now, before it is overwritten */
         p->heard[from] = beat;
         p->asked_ms = p->base->now;
     }
@@ -193,7 +197,7 @@ uint64_t pulse_of_coordinator(struct rd *r, uint32_t self, uint64_t session)
     uint64_t newest = 0;
     bool leads;
 
-    (void)rd_u64(r); /* its own heartbeat */
+    (void)rd_u64(r); /* skip the sender's own heartbeat */
     (void)rd_u64(r);
     leads = rd_u8(r) != 0;
     (void)rd_u64(r);

@@ -1,14 +1,15 @@
 /*
- * pulse.h - until when the others have counted on this node, by its own clock (W1).
+ * pulse.h - tracks this node's newest heartbeat that a majority has answered, for the watchdog's lease
+ * (W1).
  *
- * A node with a watchdog multicasts a heartbeat twice a second, with the time at which it does. Each voter
- * answers with the newest that it has heard, in its own next word; one that has stored that the node is lost
- * answers no more. So when that is committed no majority can have answered any later heartbeat, however late
- * the answers arrive: the time that counts here is the heartbeat's own.
+ * A node with a watchdog multicasts a heartbeat twice a second, with the send time on its own clock. Each
+ * voter echoes the newest heartbeat in its own next message, until it stores an entry that declares the
+ * node lost. Once that entry is committed, no majority can answer a later heartbeat. The lease counts from
+ * the heartbeat's send time, so delayed answers are harmless.
  *
- * Two words weigh as much as a majority's: this node's own journal, while it is the coordinator, and the
- * answer of the coordinator to what it had heard before a majority answered itself. So a disk witness counts,
- * which hears nobody.
+ * Two other proofs count like a majority's answer: the coordinator's own journal acknowledgements, and the
+ * coordinator's answer to a heartbeat that it received before a majority last acknowledged it. This lets
+ * the disk witness count, although it receives no messages.
  */
 #ifndef CLUSTERD_SHELL_PULSE_H
 #define CLUSTERD_SHELL_PULSE_H
@@ -17,35 +18,36 @@
 #include "shell/base/local_state.h"
 
 #define PULSE_MS      500
-#define PULSE_LATE_MS 1500 /* the newest answered heartbeat is so old at most while all is well */
+#define PULSE_LATE_MS 1500 /* maximum age of the newest answered heartbeat in a healthy cluster */
 
 struct pulse {
     struct base *base;
     struct replica *replica;
     struct outbox *outbox;
     bool wanted;       /* this node has a watchdog */
-    bool bound;        /* … and the others rely on it (watchdog.h) */
-    uint64_t next_ms;  /* its next word */
-    uint64_t asked_ms; /* when a node last wanted an answer; 0: never */
-    uint64_t since_ms; /* this daemon's start */
-    uint64_t held_ms;  /* the send time of its newest heartbeat that a majority has answered; 0: none */
+    bool bound;        /* the other nodes rely on that watchdog (watchdog.h) */
+    uint64_t next_ms;  /* when to send the next message */
+    uint64_t asked_ms; /* when any node last requested an answer, or 0 */
+    uint64_t since_ms; /* when this daemon started */
+    uint64_t held_ms;  /* send time of the newest heartbeat that a majority has answered, or 0 */
     struct beat {
-        uint64_t session, sent_ms; /* by that node's clock; 0: it wants no answer */
+        uint64_t session, sent_ms; /* sent_ms is on the sender's clock; 0 if it needs no answer */
         uint64_t heard_ms;
     } heard[NODES_MAX + 1], answered[NODES_MAX + 1];
     struct {
-        uint64_t members; /* the set of voters that it answers in */
-        uint64_t sent_ms; /* the newest heartbeat of ours that it has answered */
+        uint64_t members; /* hash of the member list that the voter answered with */
+        uint64_t sent_ms; /* this node's newest heartbeat that the voter has answered */
     } voter[NODES_MAX + 1];
 };
 
-/* How each word begins. */
+/* Writes the header of a SHELL_PULSE message. */
 void pulse_head(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members);
-/* The newest heartbeat of that session which a coordinator answers here; 0: none. */
+/* Parses a SHELL_PULSE. If a coordinator sent it, returns the newest heartbeat of this node and session
+ * that it answers; otherwise 0. */
 uint64_t pulse_of_coordinator(struct rd *r, uint32_t self, uint64_t session);
-/* Says what is due. */
+/* Sends this node's heartbeat and answers when they are due. */
 void pulse_consider(struct pulse *p);
-/* A SHELL_PULSE; false: it makes no sense. */
+/* Handles a SHELL_PULSE message. Returns false if it is malformed. */
 bool pulse_heard(struct pulse *p, uint32_t from, struct rd *r);
 uint64_t pulse_next_ms(const struct pulse *p);
 

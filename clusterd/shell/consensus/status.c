@@ -40,7 +40,8 @@ static void say_why(const struct status *s, const struct journal_status *j, char
         }
     }
     for (size_t i = 0; i < j->n_peers && at < size; i++) {
-        if (j->peers[i].member.votes > 0 && j->peers[i].anew) { /* nobody can wait for that one */
+        if (j->peers[i].member.votes > 0 &&
+            j->peers[i].anew) { /* waiting does not help for a node that lost its journal */
             at += (size_t)snprintf(why + at, size - at, "; %s has lost its journal and cannot vote",
                                    status_node_name(s, j->peers[i].member.node, name));
         }

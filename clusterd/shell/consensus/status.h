@@ -1,4 +1,7 @@
-/* status.h - why there is no open term, for people: who is missing, or what ails this host. */
+/*
+ * status.h - explains why this node has no quorum: which nodes are missing, or what is wrong with this
+ * host.
+ */
 #ifndef CLUSTERD_SHELL_STATUS_H
 #define CLUSTERD_SHELL_STATUS_H
 
@@ -10,20 +13,21 @@ struct status {
     struct presence *presence;
     struct lease *lease;
     struct persist *persist;
-    uint64_t look_ms;           /* whom this node waits for is looked at again then, … */
-    char why[JOURNAL_TEXT_MAX]; /* … and was said so last */
-    bool spared;                /* the alarm was given */
-    char arbiter[TEXT_SIZE];    /* why the quorum device's vote does not help here; empty: nothing of it */
+    uint64_t look_ms;           /* when to check the reason again */
+    char why[JOURNAL_TEXT_MAX]; /* the reason that was last logged */
+    bool spared;                /* status_log_spared() has raised its alarm */
+    char arbiter[TEXT_SIZE];    /* why qnetd cannot break the tie; may be empty */
 };
 
-/* True while commands can be taken here: an open term that was heard lately. why says what is missing. */
+/* Returns true if a term is open, so that commands are accepted. Otherwise writes the reason to `why`. */
 bool status_quorate(const struct status *s, char *why, size_t size);
-/* "node 3" where the name is not known; out may hold it. */
+/* Returns the node's name, or "node 3" (written to `out`) if it is unknown. */
 const char *status_node_name(const struct status *s, uint32_t id, char out[NAME_SIZE]);
-/* A minority that waits says for whom, once for each answer. */
+/* Logs why there is no quorum, whenever the reason changes. */
 void status_log_waits(struct status *s);
 uint64_t status_next_ms(const struct status *s);
-/* S2: VMs run on though this host's disk fails. Here an operator has to do something about it. */
+/* Raises an alarm if this host's journal is unwritable while its VMs keep running (S2). An operator must
+ * fix the disk. */
 void status_log_spared(struct status *s);
 
 #endif

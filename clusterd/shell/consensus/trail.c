@@ -7,7 +7,7 @@
 #include "core/state_edit.h"
 
 #define TRIM_MS      (10 * 60 * 1000)
-#define TRIM_SOON_MS 1000 /* while there is more */
+#define TRIM_SOON_MS 1000 /* while more rows remain to be deleted */
 
 void trail_init(struct trail *t, struct base *base, struct replica *replica)
 {
@@ -28,7 +28,7 @@ static bool concerns_vm(const struct trail *t, const struct event *e, const stru
     return true;
 }
 
-/* What only the state knows, and people want to know of it afterwards. */
+/* Appends details that only the state has: a fence job's target, or whether a joining node has rebooted. */
 static void add_detail(const struct state *st, const struct event *e, const struct job *job, char *text,
                        size_t size)
 {
@@ -37,19 +37,19 @@ static void add_detail(const struct state *st, const struct event *e, const stru
     size_t len = strlen(text);
 
     if (job != NULL && job->kind == JOB_FENCE && state_node(st, job->to) != NULL) {
-        /* one device may switch several off at a time */
+        /* name the node, because one device may fence several at a time */
         snprintf(text + len, size - len, " (of node '%s')", st->node[job->to].name);
     } else if (e->kind == EV_NODE_UP && n != NULL && boot != NULL) {
         snprintf(text + len, size - len, strcmp(n->boot, boot) == 0 ? " again" : " after a boot");
     }
 }
 
-/* A row is one line. */
+/* Joins multi-line text into one line. */
 static void tidy(char *text)
 {
     char *to = text;
 
-    for (const char *at = text; *at != '\0'; at++) { /* a volume's agents are a line each */
+    for (const char *at = text; *at != '\0'; at++) { /* a volume's agents are separated by newlines */
         if (*at != '\n') {
             *to++ = *at;
         } else if (at[1] != ' ' && at[1] != '\0') {
@@ -59,7 +59,8 @@ static void tidy(char *text)
     *to = '\0';
 }
 
-/* The node that it is about: of a fence the one that is switched off, not the one that asks its device. */
+/* Returns the node that the event is about. For fencing, that is the target, not the node that runs the
+ * agent. */
 static const struct node *concerned_node(const struct state *st, const struct event *e, const struct job *job)
 {
     if (job != NULL && job->kind == JOB_FENCE) {
@@ -114,12 +115,12 @@ void trail_end(struct trail *t, const struct event *e, const struct journal_entr
         row->op = a->op;
     }
     if (row->vm[0] == '\0') {
-        concerns_vm(t, e, NULL, row->vm); /* it came into being just now */
+        concerns_vm(t, e, NULL, row->vm); /* the event may have just created the VM */
     }
     if (a->rc != 0) {
         snprintf(row->text + len, sizeof row->text - len, " - rejected: %s", a->err.msg);
     }
-    why = strstr(row->text, row->why) == NULL ? row->why : ""; /* an operation's end has it in its text */
+    why = strstr(row->text, row->why) == NULL ? row->why : ""; /* avoid repeating the reason */
     base_log(t->base, level, "%s%s%s%s", row->text, why[0] ? " (" : "", why, why[0] ? ")" : "");
     if (a->alarm && level == LOG_L_NOTICE) {
         base_log(t->base, LOG_L_ERROR, "alarm: %s", a->err.msg);

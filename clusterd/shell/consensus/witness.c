@@ -8,7 +8,7 @@
 
 #define BLOCK        4096
 #define RETRY_MS     250
-#define RETRY_MAX_MS 5000 /* its vote is missing for so long after it has come back */
+#define RETRY_MAX_MS 5000 /* the longest delay before a recovered witness is used again */
 
 static uint64_t padded(uint64_t bytes)
 {
@@ -54,7 +54,7 @@ static void shut(struct witness_link *w)
     io_end(w);
 }
 
-/* It is tried again, less and less often. */
+/* Closes the disk after a failure, and schedules a retry with backoff. */
 static void lose(struct witness_link *w, const struct err *err)
 {
     bool new = strcmp(w->error.msg, err->msg) != 0;
@@ -137,10 +137,10 @@ bool witness_waits_for(const struct witness_link *w, const struct volume *v)
            strcmp(w->at.volume, v->name) == 0;
 }
 
-/* ---- what the journal orders ---- */
+/* ---- I/O for the journal ---- */
 
-/* On a volume without room it can be opened and read, and fails at the next write: it works once it has done
- * so for as long as it was left alone before. */
+/* Clears the error once I/O has succeeded for as long as the last retry delay. One success is not enough,
+ * because on a full volume reads succeed and only writes fail. */
 static void works(struct witness_link *w)
 {
     if (w->error.rc != 0 && w->base->now < w->open_ms + w->pause_ms) {
@@ -162,7 +162,7 @@ static void answer(struct witness_link *w, bool ok)
     if (ok) {
         works(w);
     }
-    w->io.busy = false; /* what was read is kept until the next one begins */
+    w->io.busy = false; /* the data stays valid until the next request */
     if (w->io.forgotten) {
         tell_size(w, w->size);
     } else {
@@ -170,7 +170,7 @@ static void answer(struct witness_link *w, bool ok)
     }
 }
 
-/* Of the stored snapshot, and zeros behind its end. */
+/* Reads the next piece of the stored snapshot, padded with zeros. */
 static bool copy_piece(struct witness_link *w)
 {
     uint64_t left = w->io.len - w->io.done;
@@ -193,7 +193,7 @@ static void next_piece(struct witness_link *w)
     }
     w->io.piece = left < WITNESS_PIECE ? (size_t)left : WITNESS_PIECE;
     if (w->io.op == JOURNAL_WITNESS_COPY && !copy_piece(w)) {
-        answer(w, false); /* there is a newer one */
+        answer(w, false); /* a newer snapshot has replaced this one */
         return;
     }
     if (w->io.op == JOURNAL_WITNESS_READ) {
@@ -213,7 +213,7 @@ void witness_io(struct witness_link *w, const struct journal_action *a)
     size_t room = (size_t)padded(a->io.len);
 
     if (w->phase != WITNESS_OPEN || w->news.type != 0) {
-        return; /* the journal hears at once that the disk is gone, or another one */
+        return; /* a queued event tells the journal that the disk is gone or changed */
     }
     io_end(w);
     if (a->io.op == JOURNAL_WITNESS_COPY && room > WITNESS_PIECE) {
