@@ -8,10 +8,10 @@
 #include "core/fence/verify.h"
 #include "shell/job/fencing.h"
 
-#define LOOK_MS      200   /* what the others have is known by then, or an election is over */
-#define TURN_MS      3000  /* of those who could go on one begins; should it not, the next */
-#define AGAIN_MS     10000 /* no device could switch it off: all are tried again then, … */
-#define AGAIN_MAX_MS 60000 /* … and later each time, up to this */
+#define LOOK_MS      200   /* long enough to learn the peers' journal positions, or for an election */
+#define TURN_MS      3000  /* delay before the next node of this half tries too */
+#define AGAIN_MS     10000 /* delay before all devices are retried after they all failed */
+#define AGAIN_MAX_MS 60000 /* the delay doubles up to this limit */
 
 static node_set voters(const struct arbiter *ar)
 {
@@ -24,9 +24,10 @@ static node_set voters(const struct arbiter *ar)
     return found;
 }
 
-/* ---- may this node go on? ---- */
+/* ---- whether this node may continue ---- */
 
-/* There is no quorum by votes that remember, and corosync has one by the device's word: for just one half. */
+/* Returns true if this partition has exactly half of the journal's votes, and corosync has quorum through
+ * qnetd. */
 static bool is_half(const struct arbiter *ar)
 {
     unsigned votes, here = replica_votes(ar->replica, ar->presence->group, &votes);
@@ -41,8 +42,7 @@ static const char *why_not(const struct arbiter *ar)
         return "the quorum device cannot break the tie: a change of the voting nodes was in progress, so the "
                "unreachable nodes may have quorum without this node";
     }
-    /* A11: the coordinator has heard of this very daemon, and committed that, so nobody went on without it.
-     */
+    /* If a coordinator committed this daemon's session, no other half can have continued without it (A11). */
     if (replica_self(ar->replica) == NULL) {
         return "the quorum device cannot break the tie: this node has just started, and the absent nodes may "
                "have newer cluster state";
@@ -60,7 +60,7 @@ static const char *why_not(const struct arbiter *ar)
                : NULL;
 }
 
-/* Somebody of this half has entries that this node lacks: it is for that one to go on. */
+/* Returns true if another node of this half has a newer journal. That node must then force quorum. */
 static bool is_behind(const struct arbiter *ar)
 {
     struct journal_status *status = malloc(sizeof *status);
@@ -76,7 +76,7 @@ static bool is_behind(const struct arbiter *ar)
     return behind;
 }
 
-/* Those of this half begin one after the other, if need be. */
+/* Returns when this node may start acting. The nodes of a half start one after another, by node ID. */
 static uint64_t turn_ms(const struct arbiter *ar)
 {
     node_set before = voters(ar) & ar->presence->group & (NODE_BIT(ar->base->cfg.self) - 1);
@@ -84,10 +84,10 @@ static uint64_t turn_ms(const struct arbiter *ar)
     return ar->presence->formed_ms + (uint64_t)__builtin_popcountll(before) * TURN_MS;
 }
 
-/* ---- those who are missing are switched off ---- */
+/* ---- powering off the absent nodes ---- */
 
-/* Several at once are rather a switch that has failed than so many dead hosts: until then their devices are
- * only asked. Of two hosts one is switched off at once. */
+/* Returns the time until which fence devices are only queried. If several nodes are absent, a failed
+ * switch is more likely than several dead hosts. A single absent node is powered off immediately. */
 static uint64_t grace_ms(const struct arbiter *ar)
 {
     return __builtin_popcountll(ar->absent) > 1
@@ -105,7 +105,8 @@ static bool is_at_work(const struct arbiter *ar, uint32_t node)
     return false;
 }
 
-/* The level's devices could not do it: the next level's are tried, and after the last all once more. */
+/* Moves on to the next fencing level after a failure. After the last level, starts again from the first
+ * after a delay. */
 static void level_failed(struct arbiter *ar, uint32_t node, const char *device, const char *why)
 {
     const struct state *st = ar->replica->st;
@@ -126,7 +127,7 @@ static void level_failed(struct arbiter *ar, uint32_t node, const char *device, 
     }
 }
 
-/* By r->device; false: r is gone. */
+/* Runs the fence agent of device f. Returns false, and frees r, if the agent cannot be started. */
 static bool run_device(struct arbiter *ar, struct run *r, const struct fence_device *f)
 {
     int rc;
@@ -172,7 +173,8 @@ static void switch_off(struct arbiter *ar, uint32_t node)
     }
 }
 
-/* N5: no OFF counts after an `off` that failed. If the device was only slow, a second `off` succeeds. */
+/* Repeats a failed `off` once, in case the device was only slow. An OFF report after a failed `off` does
+ * not count (N5). */
 static void off_failed(struct arbiter *ar, struct run *r, const struct fence_device *f,
                        const struct run_result *res)
 {
@@ -185,8 +187,8 @@ static void off_failed(struct arbiter *ar, struct run *r, const struct fence_dev
     run_free(ar->runs, r);
 }
 
-/* S3: only their status proves it, of all devices of the level after the last of them was switched. One that
- * cuts off disks leaves the node's daemon alive (D7), and counts for nothing here. */
+/* A node counts as off only if all devices of a level report OFF after the last one has cut the power
+ * (S3). Disk fencing is not used here, because it leaves the node's daemon running (D7). */
 void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *res)
 {
     const struct state *st = ar->replica->st;
@@ -222,11 +224,11 @@ void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *re
         return;
     }
     ar->off |= NODE_BIT(node);
-    ar->look_ms = ar->base->now; /* at once */
+    ar->look_ms = ar->base->now; /* continue immediately */
     run_free(ar->runs, r);
 }
 
-/* ---- going on ---- */
+/* ---- forcing quorum ---- */
 
 static void forget(struct arbiter *ar)
 {
@@ -255,7 +257,8 @@ static void take_steps(struct arbiter *ar)
         (void)snprintf(ar->why, sizeof ar->why, "%s", why);
         return;
     }
-    /* Who was lost together with the quorum may only have a slower way back. */
+    /* A node that disappeared when quorum was lost may just be slower to reconnect, so it gets a grace
+     * period. */
     if (ar->base->now < turn_ms(ar) || is_behind(ar) || (ar->presence->world.coming & ar->absent) != 0) {
         return;
     }

@@ -1,13 +1,12 @@
 /*
- * arbiter.h - half of the votes, and the word of corosync's quorum device (A11): two hosts and a third with
- * corosync-qnetd, which remembers nothing.
+ * arbiter.h - lets half of the nodes continue when corosync-qnetd breaks a tie in their favor (A11).
  *
- * Its word makes corosync's quorum of one half, and only says which half may act. What it may do then is what
- * an operator would: switch off those who are missing, see that they are off, and force the quorum without
- * them (A16). Both halves could do so only if the device had lied, and then one of them is off.
+ * qnetd is stateless, so its vote only selects which half may act. That half then does what an operator
+ * would do: it powers off the absent nodes, verifies that they are off, and forces quorum without them
+ * (A16). Even if qnetd wrongly chose both halves, one of them would end up powered off.
  *
- * A node that has just started may not: the others may have gone on without it, and only they know. So its
- * start must have been committed by the coordinator of a quorum.
+ * A node that has just started may not do this, because the other half may have continued without it. A
+ * coordinator with quorum must have committed the node's start first.
  */
 #ifndef CLUSTERD_SHELL_ARBITER_H
 #define CLUSTERD_SHELL_ARBITER_H
@@ -25,20 +24,20 @@ struct arbiter {
     struct jobs *jobs;
     struct status *status;
     struct members *members;
-    node_set absent; /* the voters that are to be off, … */
-    node_set off;    /* … and those whose devices have said so since */
+    node_set absent; /* the voters that must be powered off */
+    node_set off;    /* those that their fence devices have reported as off */
     struct {
-        unsigned device; /* the next one to be tried, counted as fence_device_after() does */
+        unsigned device; /* the next device to try, as an index for fence_device_after() */
         unsigned tries;
-        uint64_t next_ms; /* not before */
+        uint64_t next_ms; /* earliest time of the next attempt */
     } target[NODES_MAX + 1];
     uint64_t look_ms;
-    char why[TEXT_SIZE]; /* why it does not go on, for people; empty: it does, or need not */
+    char why[TEXT_SIZE]; /* why this half cannot continue, for the status; may be empty */
 };
 
 void arbiter_consider(struct arbiter *ar);
 uint64_t arbiter_next_ms(const struct arbiter *ar);
-/* A fence agent of RUN_ARBITER has ended; r is taken over. */
+/* Handles the result of a RUN_ARBITER fence agent. Takes ownership of r. */
 void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *res);
 
 #endif

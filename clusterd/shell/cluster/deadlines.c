@@ -6,7 +6,7 @@
 #include "core/exclusive/exclusive_move.h"
 
 #define RETRY_RARE_MS  120000
-#define RETRY_FRESH_MS (RETRY_RARE_MS + 60000) /* what fails later than that has worked meanwhile */
+#define RETRY_FRESH_MS (RETRY_RARE_MS + 60000) /* a later failure restarts the backoff */
 
 void deadlines_fini(struct deadlines *dl)
 {
@@ -14,7 +14,7 @@ void deadlines_fini(struct deadlines *dl)
     free(dl->retried);
 }
 
-/* ---- volumes that fail again and again ---- */
+/* ---- backoff for volumes that keep failing ---- */
 
 static struct retried *find_retried(const struct deadlines *dl, uint64_t id)
 {
@@ -26,20 +26,21 @@ static struct retried *find_retried(const struct deadlines *dl, uint64_t id)
     return NULL;
 }
 
-/* Who removes one has something else in hand, and waits for it. */
+/* Returns true if the deadline's volume is gone or being removed. A removal gets no backoff, because an
+ * operator is waiting for it. */
 static bool is_removed(const struct deadlines *dl, uint64_t id)
 {
     const struct state *s = dl->replica->st;
 
     for (unsigned i = 0; i < s->volumes; i++) {
-        if ((name_hash(s->volume[i]->name) ^ id) <= NODES_MAX) { /* a node's number is left */
+        if ((name_hash(s->volume[i]->name) ^ id) <= NODES_MAX) { /* id is the name's hash XOR a node ID */
             return s->volume[i]->removing;
         }
     }
     return true;
 }
 
-/* D13: paused VMs wait for this volume, so its pauses do not grow. */
+/* Returns true if paused VMs are waiting for this volume, in which case there is no backoff (D13). */
 static bool is_awaited(const struct deadlines *dl, uint64_t id)
 {
     const struct state *s = dl->replica->st;
@@ -58,13 +59,13 @@ static bool is_awaited(const struct deadlines *dl, uint64_t id)
     return false;
 }
 
-/* Out of memory it is tried as often as before. */
+/* Counts a retry. If memory runs out, the volume is simply retried without backoff. */
 static void note_retry(struct deadlines *dl, uint64_t id)
 {
     struct retried *r = find_retried(dl, id), *more;
 
     for (unsigned i = 0; i < dl->retries && r == NULL; i++) {
-        if (dl->base->now > dl->retried[i].at_ms + RETRY_FRESH_MS) { /* it works by now, or is gone */
+        if (dl->base->now > dl->retried[i].at_ms + RETRY_FRESH_MS) { /* reuse an expired entry */
             r = &dl->retried[i];
             *r = (struct retried){.id = id};
         }
@@ -80,7 +81,7 @@ static void note_retry(struct deadlines *dl, uint64_t id)
     }
 }
 
-/* How long it waits that has failed once more. */
+/* Returns the deadline's duration, extended by the backoff for a volume that keeps failing. */
 static uint64_t retry_ms(const struct deadlines *dl, const struct deadline *d)
 {
     const struct retried *r = d->kind == DL_VOLUME ? find_retried(dl, d->id) : NULL;
@@ -105,7 +106,7 @@ void deadlines_storage(struct deadlines *dl, uint32_t node, const char *volume)
     }
 }
 
-/* ---- all of them ---- */
+/* ---- all deadlines ---- */
 
 static int watched_cmp(const void *a, const void *b)
 {
@@ -134,8 +135,7 @@ static void collect(void *ctx, const struct deadline *d)
 
     if ((d->kind == DL_ARM || d->kind == DL_STEADY || d->kind == DL_SCHEDULE) &&
         c->dl->replica->st->index == c->dl->replica->opened) {
-        return; /* how much of it is over, only this term's next entry tells: the last one may be old
-                 */
+        return; /* the state's time is stale until this term's next entry */
     }
     if (c->n == c->cap) {
         unsigned cap = c->cap ? 2 * c->cap : 16;
@@ -148,14 +148,15 @@ static void collect(void *ctx, const struct deadline *d)
         c->v = more;
         c->cap = cap;
     }
-    /* What has passed of a cold start's time counts when that is changed: by this clock, for those of several
-     * hosts differ. */
+    /* The startup grace period counts from the term's start, even if its option changes. It is measured on
+     * the local clock, because the hosts' wall clocks differ. */
     from = d->kind == DL_STARTUP ? c->dl->term_ms : c->dl->base->now;
     c->v[c->n++] =
         (struct watched){.kind = d->kind, .id = d->id, .n = d->n, .due_ms = from + retry_ms(c->dl, d)};
 }
 
-/* What the state waits for, with the times at which each was first seen in this term (W2). */
+/* Rebuilds the timers from the state. A deadline that was already seen in this term keeps its expiry time
+ * (W2). */
 static void watch(struct deadlines *dl)
 {
     struct collected c = {dl, NULL, 0, 0, false};
@@ -204,14 +205,15 @@ bool deadlines_consider(struct deadlines *dl)
         uint64_t index;
 
         if (w->kind == DL_GRACE && ((world.observing | world.unstored) & NODE_BIT(w->id)) != 0) {
-            /* A15: neither a crash loop nor a full disk resets a host, nor does the restart that ends it. */
+            /* Keep extending the grace period, so that a crash loop, a full disk or the restart that ends
+             * them does not get the host fenced (A15). */
             w->due_ms = dl->base->now + dl->replica->st->opt.restart_grace_ms;
             continue;
         }
         if (!w->put_off && w->due_ms < lease_listens_ms(dl->lease)) {
-            /* That node is back, or that job has ended: what says so may wait for us. */
+            /* This daemon hung, so a message that cancels the deadline may still be queued. */
             w->due_ms = lease_listens_ms(dl->lease);
-            w->put_off = true; /* … but no more often: a slow disk may hold us up for ever */
+            w->put_off = true; /* only once, or a slow disk could postpone it forever */
         }
         if (dl->base->now < w->due_ms) {
             continue;
@@ -224,8 +226,7 @@ bool deadlines_consider(struct deadlines *dl)
         e.origin = dl->base->cfg.self;
         e.session = dl->base->cfg.session;
         e.time_ms = dl->base->p.clock.wall_ms(dl->base->p.clock.ctx);
-        /* If the state still waits for it when this one has been applied, it is proposed again, not sooner.
-         */
+        /* Propose the deadline again later if the state still has it after this proposal. */
         w->due_ms = dl->base->now + (driver_propose(dl->driver, &e, &index) == 0 ? 1000 : OUTGOING_RETRY_MS);
         event_fini(&e);
         if (w->kind == DL_VOLUME && !is_removed(dl, w->id)) {

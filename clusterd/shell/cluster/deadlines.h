@@ -1,5 +1,7 @@
-/* deadlines.h - the deadlines that the state waits for: the coordinator measures them, and proposes what is
- * due. */
+/*
+ * deadlines.h - on the coordinator, runs a timer for each deadline in the state, and proposes EV_DEADLINE
+ * when one expires.
+ */
 #ifndef CLUSTERD_SHELL_DEADLINES_H
 #define CLUSTERD_SHELL_DEADLINES_H
 
@@ -12,26 +14,26 @@ struct deadlines {
     struct lease *lease;
     struct driver *driver;
     struct digest *digest;
-    struct watched { /* W2: measured from its first sight in this term */
+    struct watched { /* a timer, started when this term first saw the deadline (W2) */
         enum deadline_kind kind;
         uint64_t id, n;
         uint64_t due_ms;
-        bool put_off; /* it was: this daemon had hung */
+        bool put_off; /* already postponed once because this daemon hung */
     } * watched;      /* owned; sorted */
     unsigned watches;
-    struct retried { /* a volume on a node that was started again: each further time comes later */
+    struct retried { /* backoff for a volume whose start on a node keeps failing */
         uint64_t id, at_ms;
         unsigned times;
     } * retried; /* owned */
     unsigned retries;
-    uint64_t index, term; /* of the state that they were collected from */
-    uint64_t term_ms;     /* … since when this node measures in that term */
+    uint64_t index, term; /* of the state from which the timers were collected */
+    uint64_t term_ms;     /* when this node began timing in that term */
 };
 
 void deadlines_fini(struct deadlines *dl);
-/* True when something was proposed. */
+/* Returns true if an expired deadline was proposed. */
 bool deadlines_consider(struct deadlines *dl);
-/* That node says that the volume's storage is there now: its start is due. */
+/* Expires the volume's retry timer for the node, which has reported that the storage is available again. */
 void deadlines_storage(struct deadlines *dl, uint32_t node, const char *volume);
 uint64_t deadlines_next_ms(const struct deadlines *dl);
 

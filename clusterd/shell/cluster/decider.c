@@ -5,12 +5,12 @@
 
 #include "core/load/optimize.h"
 
-/* After decisions that were all rejected: something else has to happen first. Twice as long each time, 26 s
- * at most: each try is an entry. */
+/* The delay after a round whose decisions were all rejected. It doubles up to 26 s, because each attempt
+ * adds a journal entry. */
 #define DECIDE_PAUSE_MS  200u
 #define DECIDE_DOUBLINGS 7
 
-/* How long the loss went unseen: only who has heard the node can say so. */
+/* Appends the time since the last message from the lost node, which the core does not know. */
 static void say_heard(const struct decider *dc, struct event *e)
 {
     uint64_t heard = e->node <= NODES_MAX ? dc->presence->peer[e->node].heard_ms : 0;
@@ -25,7 +25,7 @@ static void say_heard(const struct decider *dc, struct event *e)
     }
 }
 
-/* Proposes what was decided; what the journal cannot take now is decided again later (level-triggered). */
+/* Proposes the decisions. Any that the journal cannot take now are made again in a later round. */
 static void put_decisions(struct decider *dc, struct decisions *d)
 {
     for (unsigned i = 0; i < d->n; i++) {
@@ -54,7 +54,7 @@ static bool may_decide(const struct decider *dc)
            dc->replica->applied >= dc->decided && !dc->digest->disputed;
 }
 
-/* It waits until all else is decided and applied, so it never delays a recovery. */
+/* Optimization waits until all other decisions are applied, so that it never delays a recovery. */
 static uint64_t optimize_due_ms(const struct decider *dc)
 {
     return may_decide(dc) && !dc->dirty && !dc->base->leaving && dc->replica->st->level >= LOAD_LEVEL
@@ -78,7 +78,7 @@ bool decider_consider(struct decider *dc)
     dc->moved = dc->refused = false;
     presence_world(dc->presence, &w);
     if ((optimizes ? core_optimize(dc->replica->st, &w, &d) : core_decide(dc->replica->st, &w, &d)) != 0) {
-        base_fail(dc->base, "out of memory"); /* its last word may lack a half: nothing of it is proposed */
+        base_fail(dc->base, "out of memory"); /* the decisions may be incomplete, so none is proposed */
     } else {
         some = d.n > 0;
         put_decisions(dc, &d);

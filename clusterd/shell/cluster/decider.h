@@ -1,4 +1,4 @@
-/* decider.h - on the coordinator of an open term: the core decides, and what it decides is proposed. */
+/* decider.h - on the coordinator, calls the core's decision functions and proposes the resulting events. */
 #ifndef CLUSTERD_SHELL_DECIDER_H
 #define CLUSTERD_SHELL_DECIDER_H
 
@@ -10,18 +10,19 @@ struct decider {
     struct presence *presence;
     struct driver *driver;
     struct digest *digest;
-    bool dirty;           /* something changed since the last decision */
-    uint64_t decided;     /* the last index that a decision got */
-    uint64_t decide_ms;   /* not before (after decisions that were all rejected) */
-    uint64_t optimize_ms; /* when core_optimize() is due */
-    bool moved, refused;  /* since the last decisions: something was applied; one of them was rejected */
-    unsigned rounds_without_effect; /* so many in a row of which nothing came */
+    bool dirty;                     /* something has changed since the last round of decisions */
+    uint64_t decided;               /* journal index of the last proposed decision */
+    uint64_t decide_ms;             /* earliest time of the next round, after rejected decisions */
+    uint64_t optimize_ms;           /* when core_optimize() is due */
+    bool moved, refused;            /* since the last round: an entry took effect; a decision was rejected */
+    unsigned rounds_without_effect; /* consecutive rounds that changed nothing */
 };
 
-/* True when something was decided. */
+/* Returns true if any decision was made. */
 bool decider_consider(struct decider *dc);
 uint64_t decider_next_ms(const struct decider *dc);
-/* Something else than an event of the core's has changed: whatever was refused may be possible now. */
+/* Requests a new round immediately, after a change outside the state. Rejected decisions may be possible
+ * now. */
 void decider_anew(struct decider *dc);
 void decider_applied(struct decider *dc, const struct event *e, const struct applied *a);
 

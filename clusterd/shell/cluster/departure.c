@@ -1,14 +1,13 @@
 #include "shell/cluster/departure.h"
 
 #define LEFT_AGAIN_MS 200
-#define LEAVE_LONG_MS                                                                                        \
-    45000 /* but where a VM is sent to arrive paused, or there is no ring: systemd waits 60 s */
-#define LAST_WORD_MS 3000 /* of it, for "stopped, and VMs run on" where agents are at work */
-#define REOPENS_MS   1500 /* a term that corosync interrupts goes on sooner */
-#define ANSWERED_MS  1200 /* by then each heartbeat of a new ring was answered */
+#define LEAVE_LONG_MS 45000 /* for a paused arrival or a missing ring; systemd waits 60 s */
+#define LAST_WORD_MS  3000  /* time reserved to announce EV_NODE_STOPPED while agents still run */
+#define REOPENS_MS    1500  /* a term that corosync interrupts resumes within this time */
+#define ANSWERED_MS   1200  /* all heartbeats in a new ring are answered within this time */
 
-/* C5: a VM that arrives paused goes on by the word of the agent that sends it. Unheard, it would have
- * crashed. */
+/* Returns true if this node is migrating a VM that arrives paused. The target resumes the VM only after
+ * this node's agent reports success; without that report, the VM would count as crashed (C5). */
 static bool sends_paused(const struct departure *dp)
 {
     for (const struct run *r = dp->runs->first; r != NULL; r = r->next) {
@@ -37,9 +36,9 @@ static bool is_counted_on(const struct departure *dp)
 }
 
 /*
- * N2: its last word: nothing of ours runs here; or VMs run on, so that nobody fences the host for a daemon
- * that was asked to end. That is also said when the time is nearly over (`late`): an agent may go on for
- * long, and what refuses the other word may last.
+ * Chooses the final announcement (N2): EV_NODE_LEFT if this node has no VMs or mounts, otherwise
+ * EV_NODE_STOPPED, which keeps the host from being fenced. EV_NODE_STOPPED is also used when time is
+ * nearly up (`late`), because a long-running agent can keep EV_NODE_LEFT from being accepted.
  */
 static enum event_kind last_word(const struct departure *dp, bool late)
 {
@@ -55,8 +54,8 @@ static enum event_kind last_word(const struct departure *dp, bool late)
     return can_stop ? EV_NODE_STOPPED : EV_NONE;
 }
 
-/* The others here are no majority without its vote, and with it they are: nobody but a coordinator can let it
- * rest. */
+/* Returns true if the other present nodes need this node's vote for a majority. Only a coordinator can
+ * suspend that vote. */
 static bool is_needed(const struct departure *dp)
 {
     unsigned all,
@@ -66,9 +65,10 @@ static bool is_needed(const struct departure *dp)
     return others > 0 && 2 * others <= all && 2 * (others + own) > all;
 }
 
-/* A term that was open a moment ago may be so again: corosync counts anew when its list changes, or takes a
- * dead host out of its ring (A9); or the last coordinator has left as well, and the disks are slow. Who went
- * without a word would take its vote along; 0: it is open, or will not be. */
+/* Returns how long to wait for an interrupted term to reopen, or 0 if it is open or will not reopen in
+ * time. A term is interrupted when corosync reloads its node list or removes a dead host (A9), or when the
+ * coordinator has also left and disks are slow. Leaving without an announcement would take this node's
+ * vote from the others. */
 static uint64_t reopens_ms(const struct departure *dp)
 {
     uint32_t ring = dp->presence->quorate ? dp->base->p.msg.ring_ms(dp->base->p.msg.ctx) : 0;
@@ -81,8 +81,8 @@ static uint64_t reopens_ms(const struct departure *dp)
     return !journal_is_open(dp->replica->j) && dp->replica->st->term != 0 && until < dp->last_ms ? until : 0;
 }
 
-/* A9: after delays, a term stays open for a long time without a word. If corosync is removing a dead host in
- * that time, the node waits for the new ring, as in reopens_ms(). */
+/* Extends the shutdown deadline if the term is open but silent, which can last long after delays. corosync
+ * may be removing a dead host, so the node waits for the new ring, as in reopens_ms() (A9). */
 static void outlast_silence(struct departure *dp)
 {
     uint64_t until =
@@ -94,8 +94,8 @@ static void outlast_silence(struct departure *dp)
     }
 }
 
-/* W1: corosync needs another while to take this host out of its ring, too. Nodes whose watchdogs others rely
- * on get an answer in between, or two whiles in a row would be longer than their leases. */
+/* Returns when the heartbeats of the current ring have been answered. Leaving causes another ring change,
+ * and two changes without an answer in between would outlast the other nodes' watchdog leases (W1). */
 static uint64_t answered_ms(const struct departure *dp)
 {
     return dp->lease->pulse->asked_ms != 0 ? dp->presence->formed_ms + ANSWERED_MS : 0;
@@ -103,7 +103,7 @@ static uint64_t answered_ms(const struct departure *dp)
 
 void departure_consider(struct departure *dp)
 {
-    bool said = dp->said_ms != 0 && !is_counted_on(dp); /* committed: nothing of us counts any more */
+    bool said = dp->said_ms != 0 && !is_counted_on(dp); /* the announcement is committed */
     bool late;
     struct event e;
 
@@ -115,7 +115,7 @@ void departure_consider(struct departure *dp)
     }
     late = dp->base->now + LAST_WORD_MS >= dp->base->leave_ms;
     if (!said && dp->base->now < reopens_ms(dp)) {
-        if (dp->base->leave_ms < reopens_ms(dp) + LEAVE_MS) { /* what is to be said is said then */
+        if (dp->base->leave_ms < reopens_ms(dp) + LEAVE_MS) { /* allow time to announce afterwards */
             dp->base->leave_ms = reopens_ms(dp) + LEAVE_MS;
         }
         return;
@@ -132,7 +132,7 @@ void departure_consider(struct departure *dp)
             if (dp->base->now < dp->said_ms || (word == EV_NODE_LEFT && inventory_owed(dp->inventory))) {
                 return;
             }
-            /* It is rejected while a job for this node is in flight. */
+            /* The announcement is repeated, because it is rejected while this node has a job in flight. */
             dp->said_ms = dp->base->now + LEFT_AGAIN_MS;
             event_init(&e, word);
             e.node = dp->base->cfg.self;
@@ -143,7 +143,7 @@ void departure_consider(struct departure *dp)
         }
     }
     if (said && dp->base->now < dp->base->leave_ms && answered_ms(dp) > dp->base->now) {
-        return; /* W1: its last word was proposed in the previous ring and committed in this one */
+        return; /* the announcement was committed in a new ring, so wait (W1) */
     }
     driver_resign(dp->driver);
     dp->may_exit = true;

@@ -1,6 +1,6 @@
 /*
- * departure.h - an orderly end of this daemon (N2): what was begun is finished, and its last word is
- * committed. VMs that run keep running.
+ * departure.h - shuts this daemon down cleanly (N2): finishes running jobs, and commits an announcement
+ * that it is leaving. Running VMs keep running.
  */
 #ifndef CLUSTERD_SHELL_DEPARTURE_H
 #define CLUSTERD_SHELL_DEPARTURE_H
@@ -8,7 +8,7 @@
 #include "shell/vm/inventory.h"
 
 struct departure {
-    struct base *base; /* which says whether it leaves, and by when */
+    struct base *base; /* holds the `leaving` flag and its deadline */
     struct replica *replica;
     struct presence *presence;
     struct lease *lease;
@@ -16,8 +16,8 @@ struct departure {
     struct proposals *proposals;
     struct runs *runs;
     struct inventory *inventory;
-    uint64_t last_ms; /* no longer is the next ring waited for */
-    uint64_t said_ms; /* "leaving" is not said again before; 0: not said */
+    uint64_t last_ms; /* latest time to wait for a new ring */
+    uint64_t said_ms; /* earliest time to repeat the announcement; 0 if not sent yet */
     bool may_exit;
 };
 

@@ -4,20 +4,22 @@
 #include <string.h>
 
 #define MEMBERS_RETRY_MS 200
-#define LISTS_RETRY_MS   10000 /* corosync.conf could not be written */
+#define LISTS_RETRY_MS   10000 /* after corosync.conf could not be written */
 #define ARBITER_LEVEL    6
-#define EXPECT_MS        600 /* corosync's word for a new ring may come a little later */
+#define EXPECT_MS        600 /* corosync may report a new ring's quorum a little late */
 
 /* ---- the journal's members ---- */
 
-/* A9: a vote that rests since another node was rebooted, and whose node is away. */
+/* Restores the suspended vote of an absent node, after another node's planned reboot (A9). Returns true if
+ * a change was started. */
 static bool wake_votes(struct members *ms)
 {
     const struct journal_members *m = journal_members(ms->replica->j);
     unsigned votes;
 
     (void)replica_votes(ms->replica, 0, &votes);
-    for (size_t i = 0; i < m->n && votes % 2 == 0; i++) { /* else it would cost a vote more */
+    for (size_t i = 0; i < m->n && votes % 2 == 0;
+         i++) { /* with an odd total, a further vote would raise the majority */
         const struct node *n = state_node(ms->replica->st, m->v[i].node);
         struct journal_event ev = {.type = JOURNAL_EV_MEMBER_WAKE, .member = {m->v[i].node}};
 
@@ -31,7 +33,8 @@ static bool wake_votes(struct members *ms)
     return false;
 }
 
-/* A16: no vote for an evicted node before it has rebooted, nor while a fence agent may still power it off. */
+/* Tells the journal which nodes may get a vote. An evicted node may not until it has rebooted, nor may a
+ * node that a fence agent could still power off (A16). */
 static void admit_voters(struct members *ms)
 {
     const struct state *st = ms->replica->st;
@@ -70,14 +73,14 @@ static void removal_failed(struct members *ms, const struct op *o, const char *w
     event_fini(&e);
 }
 
-/* A9: who is to be fenced by order does without its vote, whoever is coordinator meanwhile; if it was not
- * fenced, or the order was refused, it votes again. */
+/* Suspends the vote of a node that an operator wants fenced, even across a coordinator change. Restores
+ * the vote if the node was not fenced or the command was refused (A9). */
 static void rest_ordered_votes(struct members *ms)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(ms->replica->st, id);
         bool wanted = n != NULL && n->fence_wanted && (ms->presence->group & NODE_BIT(id)) != 0 &&
-                      !ms->digest->disputed; /* A14: its vote may tell who is right */
+                      !ms->digest->disputed; /* its vote may be needed to settle a state mismatch (A14) */
         struct journal_event ev = {.type = wanted ? JOURNAL_EV_MEMBER_LEAVES : JOURNAL_EV_MEMBER_STAYS,
                                    .member = {id}};
 
@@ -94,8 +97,8 @@ static bool wants_witness(const struct members *ms)
     return ms->replica->st->witness.index != 0 && !ms->replica->st->witness.removing;
 }
 
-/* A12: it is a member for as long as it is wanted. Where those who are there could not go on without its vote
- * it stays until they can. */
+/* Adds or removes the witness as a journal member (A12). The removal waits while the present nodes need
+ * its vote. */
 static void drive_witness(struct members *ms)
 {
     bool wanted = wants_witness(ms);
@@ -108,7 +111,7 @@ static void drive_witness(struct members *ms)
     }
 }
 
-/* A11: the set has the quorum device as long as corosync does, and there are halves. */
+/* Keeps qnetd as a journal member while corosync uses it and the number of votes is even (A11). */
 static void drive_arbiter(struct members *ms)
 {
     unsigned votes;
@@ -125,7 +128,7 @@ static void drive_arbiter(struct members *ms)
     }
 }
 
-/* One change at a time: the next follows when this one is committed. */
+/* Requests at most one member change. The next one follows after it is committed. */
 static void drive_changes(struct members *ms)
 {
     rest_ordered_votes(ms);
@@ -147,15 +150,15 @@ static void drive_changes(struct members *ms)
         ev.member.node = o->node;
         ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
         if (!wanted && journal_entry_at(ms->replica->j, ms->replica->applied + 1) != NULL) {
-            return; /* its last words may not be applied yet, or that this removal has failed */
+            return; /* an unapplied entry may be the node's last report, or fail this removal */
         }
-        /* An operator has started one there by hand since. Nobody would end it, or hear of it, once the node
-         * is no member. */
+        /* An operator may have started a VM there by hand. After the removal, the cluster could neither
+         * see nor stop that VM. */
         if (!wanted && node_holds_vms(ms->replica->st, o->node) && journal_is_coordinator(ms->replica->j)) {
             removal_failed(ms, o, "the node cannot be removed while a VM is running on it (C1)");
         } else if (driver_feed(ms->driver, &ev, NULL) == RC_REFUSED && !wanted &&
                    journal_is_coordinator(ms->replica->j)) {
-            /* Now, or for as long as the others stay away. */
+            /* The refusal would last for as long as the other voters are absent. */
             removal_failed(ms, o,
                            "without this node, the voters that are online would not have a quorum (A9)");
         }
@@ -165,11 +168,12 @@ static void drive_changes(struct members *ms)
     drive_arbiter(ms);
 }
 
-/* ---- corosync's lists ---- */
+/* ---- corosync's node list ---- */
 
 /*
- * Whom corosync is to list. No ring lasts where some of it do not know each other: so all write the same, and
- * one that was removed stays listed while its corosync is in the ring, or a member is away whose list has it.
+ * Builds the node list for corosync.conf. All nodes must have the same list, or the ring is unstable. A
+ * removed node therefore stays listed while its corosync is in the ring, or while an absent member still
+ * lists it.
  */
 static unsigned whom_to_list(const struct members *ms, struct member_node list[NODES_MAX])
 {
@@ -187,10 +191,12 @@ static unsigned whom_to_list(const struct members *ms, struct member_node list[N
 }
 
 /*
- * A12: whether corosync is to count the witness: as the journal does, while the nodes that vote, or whose
- * votes rest, are even in number. Then it needs as many votes with it as without it, and takes it in and out
- * without a moment's harm. And for as long as it still votes there: a coordinator that needs its vote to take
- * it away needs corosync's quorum, too.
+ * Returns true if corosync should count the witness (A12). As in the journal, that is while the number of
+ * voting nodes, including suspended votes, is even. Quorum then needs the same number of votes with or
+ * without the witness, so the change is harmless.
+ *
+ * corosync also counts it while it still has a vote in the journal, because a coordinator that needs that
+ * vote to remove it also needs corosync's quorum.
  */
 static bool counts_witness(const struct members *ms)
 {
@@ -205,7 +211,7 @@ static bool counts_witness(const struct members *ms)
     return votes || (wants_witness(ms) && voters > 0 && voters % 2 == 0);
 }
 
-/* The list that this node is to write, in short. */
+/* Hashes the node list, to detect changes. */
 static struct hash lists_hash(const struct member_node list[], unsigned n, bool witness, bool all)
 {
     struct hash h = hash_bytes((struct hash){witness, 0}, &all, sizeof all);
@@ -218,7 +224,8 @@ static struct hash lists_hash(const struct member_node list[], unsigned n, bool 
     return h;
 }
 
-/* A9: a node that is added waits until all have said this. */
+/* Reports that this node's corosync.conf is up to date. Adding a node waits for this report from all nodes
+ * (A9). */
 static void lists_say(struct members *ms)
 {
     const struct node *self = replica_self(ms->replica);
@@ -236,7 +243,7 @@ static void lists_say(struct members *ms)
     event_fini(&e);
 }
 
-/* Everybody keeps corosync's list in step, as soon as it knows that it knows the newest. */
+/* Updates corosync's node list. Every node does this, once its state is current. */
 static void tell_corosync(struct members *ms)
 {
     struct member_node list[NODES_MAX];
@@ -267,8 +274,9 @@ static void tell_corosync(struct members *ms)
 
 /* ---- corosync's votes ---- */
 
-/* The log's set counts, not corosync's list (A9), which also has those who have no vote: a node that was
- * added and has not come yet, one given up by a forced quorum. corosync shall expect the set's votes only. */
+/* Returns true if the present nodes have a majority of the journal's votes, but corosync has no quorum
+ * (A9). corosync also counts nodes without a vote, such as added nodes that have not joined and evicted
+ * nodes. */
 static bool expects_too_much(const struct members *ms)
 {
     unsigned votes, present = replica_votes(ms->replica, ms->presence->group, &votes);
@@ -276,8 +284,9 @@ static bool expects_too_much(const struct members *ms)
     return !ms->presence->quorate && ms->base->p.member.ctx != NULL && 2 * present > votes;
 }
 
-/* S2: who has missed entries may not know of voters that were added, and would take a minority for the
- * quorum. Where nobody else has a vote nobody went on without this node, whatever its disk did. */
+/* Returns true if this node's journal is the newest one present. A node that missed entries may not know
+ * of added voters, and could mistake a minority for a quorum (S2). A journal write error does not matter
+ * if no other node has a vote. */
 static bool has_newest(const struct members *ms)
 {
     struct journal_status *status = malloc(sizeof *status);
@@ -312,7 +321,8 @@ static void expect_votes(struct members *ms)
     }
 }
 
-/* A12: a change of the ring cannot wait for a word, so it is given all the time. */
+/* Passes the witness's vote to corosync's adapter on every call, because a ring change needs it
+ * immediately (A12). */
 static void tell_witness(const struct members *ms)
 {
     const struct member_port *p = &ms->base->p.member;
@@ -342,7 +352,7 @@ uint64_t members_next_ms(const struct members *ms)
 {
     uint64_t next;
 
-    if (!journal_is_open(ms->replica->j)) { /* otherwise it waits for whatever comes next */
+    if (!journal_is_open(ms->replica->j)) { /* in an open term, other events trigger the checks */
         return expects_too_much(ms) ? ms->expect_ms : NEVER;
     }
     next = ms->change_ms > ms->base->now ? ms->change_ms : NEVER;

@@ -1,6 +1,6 @@
 /*
- * members.h - who belongs to the cluster: its creation (A10), nodes that come and go for good (A9), a
- * majority that is gone for good (A16). The journal's members follow the state, corosync's list follows both.
+ * members.h - manages the cluster's members: cluster creation (A10), adding and removing nodes (A9), and
+ * forced quorum (A16). The journal's member list follows the state, and corosync's node list follows both.
  */
 #ifndef CLUSTERD_SHELL_MEMBERS_H
 #define CLUSTERD_SHELL_MEMBERS_H
@@ -19,24 +19,26 @@ struct members {
     struct intake *intake;
     struct proposals *proposals;
     struct status *status;
-    uint64_t change_ms;     /* no change is asked of the journal before */
-    uint64_t expect_ms;     /* corosync is not told before how many votes to expect */
-    struct hash told;       /* of the list that the port was told last, … */
-    uint64_t seen;          /* … which is as that entry left it; 0: look */
-    uint64_t lists_ms;      /* it is told again then; NEVER: no need */
-    node_set admitted;      /* A16: the nodes that the journal may give a vote, … */
-    uint64_t admitted_term; /* … as it was told in this term */
+    uint64_t change_ms;     /* earliest time to request the next change from the journal */
+    uint64_t expect_ms;     /* earliest time to set corosync's expected votes */
+    struct hash told;       /* hash of the node list last passed to the port */
+    uint64_t seen;          /* the applied index when that list was last checked */
+    uint64_t lists_ms;      /* when to retry writing the list, or NEVER */
+    node_set admitted;      /* the nodes that the journal may give a vote (A16) */
+    uint64_t admitted_term; /* the term in which `admitted` was passed to the journal */
 };
 
-/* Coordinator: what the state wants of the members is asked of the journal. Everybody: corosync's list. */
+/* On every node, updates corosync's node list. On the coordinator, also requests pending member changes
+ * from the journal. */
 void members_consider(struct members *ms);
 uint64_t members_next_ms(const struct members *ms);
 
-/* members_order.c: what an operator orders while there is no coordinator. 0, or err says why not. */
-/* The first creation although configured nodes are absent. */
+/* members_order.c: operator commands that need no coordinator. They return 0, or set err. */
+/* Creates the cluster although some configured nodes are absent. */
 int members_create(struct members *ms, struct err *err);
-/* A forced quorum, without the nodes `down`, which `by` has confirmed to be powered off; off: by what their
- * fence devices say (A11). alive: those of them that show signs of life, and do not count as off. */
+/* Forces quorum without the nodes in `down`, which `by` has confirmed to be powered off. `off` means that
+ * their fence devices reported that (A11). `alive` are those that show signs of life, and do not count as
+ * off. */
 int members_force(struct members *ms, node_set down, node_set alive, const char *by, bool off,
                   struct err *err);
 

@@ -1,4 +1,4 @@
-/* members_order.c - a cluster begins, or goes on without its majority, by an operator's order. */
+/* members_order.c - creates a cluster or forces quorum at an operator's request. */
 #include "shell/cluster/members.h"
 
 #include <stdio.h>
@@ -46,7 +46,8 @@ static int create_refused(const struct members *ms, int rc, struct err *err)
     return rc;
 }
 
-/* A11: corosync has its quorum by a device that remembers nothing: the other half may have had it before. */
+/* Returns true if at most half of the configured nodes are present and corosync uses qnetd. qnetd is
+ * stateless, so the other half may have had quorum earlier and created a cluster (A11). */
 static bool is_half_of_configured(const struct members *ms)
 {
     return ms->base->cfg.arbiter &&
@@ -67,7 +68,7 @@ int members_create(struct members *ms, struct err *err)
 
 /* ---- forced quorum (A16) ---- */
 
-/* A13: what is said of a forced quorum can be read by those who go on. */
+/* Checks that a surviving node's version can read the forced quorum event (A13). */
 static int force_level(const struct members *ms, uint32_t id, struct err *err)
 {
     unsigned needed = event_level(EV_QUORUM_FORCED);
@@ -88,7 +89,7 @@ static int force_level(const struct members *ms, uint32_t id, struct err *err)
     return RC_REFUSED;
 }
 
-/* A voter that is here, and whose vote does not count. */
+/* Sets the error for a present voter whose vote does not count. */
 static int force_uncounted(const struct members *ms, const struct journal_peer_status *p, struct err *err)
 {
     char buffer[NAME_SIZE];
@@ -116,7 +117,7 @@ static int force_uncounted(const struct members *ms, const struct journal_peer_s
     return rc;
 }
 
-/* The members that are not here; why it cannot be, in err. */
+/* Checks that quorum can be forced from this node, and adds the absent members to *given. */
 static int force_check(const struct members *ms, const struct journal_status *s, node_set down,
                        node_set *given, struct err *err)
 {
@@ -139,10 +140,10 @@ static int force_check(const struct members *ms, const struct journal_status *s,
         node_set bit = p->member.kind == JOURNAL_NODE ? NODE_BIT(id) : 0;
 
         if (bit == 0) {
-            continue; /* A12: a witness decides nothing by itself; nobody is left who could ask it */
+            continue; /* an absent witness decides nothing, because no node can use it (A12) */
         }
         if (p->present && p->member.votes == 0 && (s->voter || !p->counted || !p->ahead)) {
-            continue; /* where no vote is left the newest journal goes on */
+            continue; /* non-voters are compared only if no voter survives */
         }
         if (!p->present && (ms->presence->ring & bit) != 0) {
             (void)err_set(err, RC_REFUSED, "%s is still running corosync, so it cannot be evicted (N3)",
@@ -152,7 +153,7 @@ static int force_check(const struct members *ms, const struct journal_status *s,
         }
         if (!p->present) {
             if ((down & bit) == 0) {
-                /* One without a vote as well: the others may have given it one since, and be gone (A9). */
+                /* This includes non-voters, because the absent nodes may have given one a vote since (A9). */
                 (void)err_set(err, RC_REFUSED, "%s is absent, but you did not confirm that it is powered off",
                               status_node_name(ms->status, id, name));
                 err_hint(err, "run clusterctl quorum force, and type the name of each absent node to confirm "
@@ -238,12 +239,13 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
                                        "(clusterctl quorum). If another surviving node has a newer copy of "
                                        "the cluster database, force quorum on that node");
     }
-    ms->expect_ms = ms->base->now; /* corosync need not be given time to say that it is not quorate */
+    ms->expect_ms = ms->base->now; /* lower corosync's expected votes without the usual delay */
     base_log(ms->base, LOG_L_WARNING, "alarm: quorum was forced by %s", by);
     return 0;
 }
 
-/* A16: below this level every evicted node counts as off, so one that is alive cannot be evicted safely. */
+/* Refuses to evict nodes with signs of life below ALIVE_LEVEL, where every evicted node counts as off
+ * (A16). */
 static int force_alive(const struct members *ms, node_set alive, struct err *err)
 {
     if (alive == 0 || ms->replica->st->level >= ALIVE_LEVEL) {

@@ -8,8 +8,8 @@
 #include "shell/run/agent_output.h"
 
 #define UUID_LEN     36
-#define ASK_PERCENT  95  /* the agent's end; its own force begins at about FORCE_PERCENT */
-#define LATE_PERCENT 300 /* so long libvirt may still bring what an agent wanted that was killed */
+#define ASK_PERCENT  95  /* the agent's timeout; it kills the VM itself at about FORCE_PERCENT */
+#define LATE_PERCENT 300 /* until then, libvirt may still complete a killed agent's request */
 
 static uint32_t left_ms(const struct self_stop *s, unsigned percent, uint32_t least)
 {
@@ -20,10 +20,10 @@ static uint32_t left_ms(const struct self_stop *s, unsigned percent, uint32_t le
     return end > s->base->now + least ? (uint32_t)(end - s->base->now) : least;
 }
 
-/* ---- what the cluster wants (W5) ---- */
+/* ---- policy (W5) ---- */
 
-/* Others start its VMs after a time, and count on their end here: its watchdog's (W2), or that after which
- * its disks are cut off (D7). */
+/* Returns true if other nodes may restart this node's VMs after a timeout, and so rely on the VMs being
+ * stopped here. That is the case with a watchdog (W2) or disk fencing (D7). */
 static bool is_relied_on(const struct self_stop *s)
 {
     const struct state *st = replica_known(s->replica);
@@ -39,13 +39,13 @@ enum no_quorum self_stop_way(const struct self_stop *s)
     return way == NO_QUORUM_RESET && !s->lease->pulse->bound ? NO_QUORUM_STOP : way;
 }
 
-/* What is paused stays so, for as long as nobody counts on its end. */
+/* Returns true if paused VMs may stay paused instead of being killed. */
 static bool spares_paused(const struct self_stop *s)
 {
     return self_stop_way(s) == NO_QUORUM_PAUSE && !(s->forced && is_relied_on(s));
 }
 
-/* ---- which are paused: libvirt may hang when that matters ---- */
+/* ---- remembering paused VMs, because libvirt may hang later ---- */
 
 static bool is_noted(const struct buf *paused, const char *uuid)
 {
@@ -57,7 +57,7 @@ static bool is_noted(const struct buf *paused, const char *uuid)
     return false;
 }
 
-/* By what this look says, or by the last one that could tell. */
+/* Uses this inventory, or the last known state if the inventory cannot tell. */
 static bool stands_paused(const struct self_stop *s, const struct listing *list, const char *uuid)
 {
     enum obs_state obs = list != NULL && list->reachable ? listing_obs(list, uuid) : OBS_UNKNOWN;
@@ -89,7 +89,7 @@ void self_stop_done(struct self_stop *s, struct run *r, const struct run_result 
     run_free(s->runs, r);
 }
 
-/* ---- a VM ends, or is paused ---- */
+/* ---- stopping or pausing a VM ---- */
 
 static void halt(struct self_stop *s, const struct vm *vm)
 {
@@ -126,7 +126,7 @@ static void stop(struct self_stop *s, const struct vm *vm)
     }
 }
 
-/* Something of ours is at work on it already; in the last stage only what is as forceful counts. */
+/* Returns true if an agent is already working on the VM. In the kill stage, only a forced stop counts. */
 static bool is_ending(const struct self_stop *s, const struct vm *vm)
 {
     for (const struct run *r = s->runs->first; r != NULL; r = r->next) {
@@ -137,7 +137,7 @@ static bool is_ending(const struct self_stop *s, const struct vm *vm)
     return false;
 }
 
-/* True: there is something to do about it, or has been. */
+/* Stops or pauses one VM as the policy requires. Returns false if the VM needs no further attention. */
 static bool consider(struct self_stop *s, const struct vm *vm, const struct listing *list)
 {
     bool comes = list != NULL && listing_obs(list, vm->uuid) == OBS_INCOMING;
@@ -153,12 +153,13 @@ static bool consider(struct self_stop *s, const struct vm *vm, const struct list
     } else if (spares_paused(s) && !s->forced && !comes) {
         halt(s, vm);
     } else {
-        stop(s, vm); /* what could not be paused in time, too */
+        stop(s, vm); /* includes VMs that could not be paused in time */
     }
     return true;
 }
 
-/* What this node's daemons have started, though no state here names it any more: its journal was lost. */
+/* Stops VMs that clusterd started but the state does not list, because the journal was lost. Returns true
+ * if there are any. */
 static bool end_unknown(struct self_stop *s, const struct state *st, const struct listing *list, bool *open)
 {
     struct vm vm = {0};
@@ -178,8 +179,8 @@ static bool end_unknown(struct self_stop *s, const struct state *st, const struc
     return any;
 }
 
-/* Where libvirt does not answer, whatever may be here is killed in the end: what the state says, and what
- * QEMU processes there are. */
+/* Returns true if the VM may exist on this node. If libvirt does not respond, the kill stage uses the
+ * state's claims and the QEMU processes found. */
 static bool may_be_here(const struct self_stop *s, const struct listing *list, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, s->base->cfg.self);
@@ -207,7 +208,7 @@ void self_stop_go_on(struct self_stop *s, const struct listing *list)
     uint32_t pause = st->opt.no_quorum_timeout_ms / 40;
     bool told = list != NULL && list->reachable, any = !told, open = !told;
 
-    if (!s->begun || !lease_is_over(s->lease)) { /* who has just woken listens first */
+    if (!s->begun || !lease_is_over(s->lease)) { /* after a stall, queued messages are read first */
         return;
     }
     if (told) {
@@ -223,15 +224,16 @@ void self_stop_go_on(struct self_stop *s, const struct listing *list)
         open = consider(s, vm, list) || open;
     }
     any = ((told || (list != NULL && s->forced)) && end_unknown(s, st, list, &open)) || any;
-    /* W1, D5: what is mounted here ends with this host: others mount it once its watchdog has reset it. */
+    /* Exclusive mounts also keep the watchdog armed, because other nodes mount them after the reset time
+     * (W1, D5). */
     s->ended = told && !any && !is_busy(s) && !node_holds_mounts(st, s->base->cfg.self);
     pause = pause < 1000 ? pause : 1000;
     open = open || s->runs->first != NULL || s->base->now < lease_after_ms(s->lease, LATE_PERCENT);
     s->look_ms = s->base->now + (open ? pause : st->opt.monitor_interval_ms);
 }
 
-/* Whatever still goes on about a VM here, a slow shutdown or a start, has had its time. Nobody's word is
- * waited for: what the state says is here is killed, and what was seen here, and asked to end. */
+/* Begins the kill stage. Cancels running agents, such as a slow shutdown or a start. Without waiting for
+ * an inventory, kills the VMs that the state places here and those already asked to shut down. */
 static void force(struct self_stop *s)
 {
     s->forced = true;
@@ -255,7 +257,7 @@ static void force(struct self_stop *s)
     s->look_ms = s->base->now;
 }
 
-/* What was begun to end VMs is called off. */
+/* Cancels self-fencing after quorum has returned. */
 static void call_off(struct self_stop *s)
 {
     base_log(s->base, LOG_L_NOTICE, "quorum is restored: no more VMs will be stopped or paused");

@@ -1,12 +1,15 @@
 /*
- * self_stop.h - S2: a node whose lease is over (lease.h) ends its VMs. From one half of no_quorum_timeout_ms
- * on they are asked to shut down, by 0.85 of it they are killed. The agents run for the shell here, not for a
- * job: nothing can be decided, nothing is journalled; a later inventory tells what was done.
+ * self_stop.h - self-fencing: a node whose lease (lease.h) has expired stops its VMs (S2).
  *
- * W5: with no_quorum=pause they are paused instead, and killed by 0.85 only where others start them after a
- * time, or where they could not be paused. With no_quorum=reset nothing is asked of them: the host's watchdog
- * is not petted any more, and by 0.85 they are killed should it not have bitten. Where nobody relies on a
- * watchdog that is as "stop".
+ * The VMs are asked to shut down after half of no_quorum_timeout_ms, and are killed after 85% of it. The
+ * shell runs these agents directly, because nothing can be committed without quorum. A later inventory
+ * reports the result.
+ *
+ * With no_quorum=pause, the VMs are paused instead (W5). They are killed at 85% only if other nodes may
+ * restart them after a timeout, or if pausing failed.
+ *
+ * With no_quorum=reset, the watchdog is no longer fed, and the VMs are killed at 85% if it has not fired
+ * yet. If the cluster does not rely on this node's watchdog, "reset" acts like "stop".
  */
 #ifndef CLUSTERD_SHELL_SELF_STOP_H
 #define CLUSTERD_SHELL_SELF_STOP_H
@@ -21,23 +24,23 @@ struct self_stop {
     struct status *status;
     struct runs *runs;
     struct inventory *inventory;
-    bool begun, forced; /* the stages of the end */
-    bool ended;         /* C4: none is left, and nothing is at work on one */
-    uint64_t look_ms;   /* the next inventory */
-    uint64_t reset_ms;  /* since when the watchdog is to reset this host and its VMs; 0: it is not */
-    struct buf paused;  /* the UUIDs of those that were seen paused */
+    bool begun, forced; /* the stages: shutdown has begun; killing has begun */
+    bool ended;         /* no VM is left, and no agent is working on one (C4) */
+    uint64_t look_ms;   /* time of the next inventory */
+    uint64_t reset_ms;  /* since when the watchdog is left to reset this host, or 0 */
+    struct buf paused;  /* UUIDs of the VMs that were seen paused */
 };
 
-/* What this node does with its VMs without a quorum. */
+/* Returns the no_quorum policy in effect on this node. */
 enum no_quorum self_stop_way(const struct self_stop *s);
 void self_stop_consider(struct self_stop *s);
-/* What an inventory found, while there is no quorum. list NULL: nothing could be learnt. */
+/* Stops or pauses the VMs that an inventory found. `list` is NULL if the inventory failed. */
 void self_stop_go_on(struct self_stop *s, const struct listing *list);
-/* An agent of RUN_SELF_STOP has ended. */
+/* Handles the result of a RUN_SELF_STOP agent. */
 void self_stop_done(struct self_stop *s, struct run *r, const struct run_result *res);
 void self_stop_fini(struct self_stop *s);
 uint64_t self_stop_next_ms(const struct self_stop *s);
-/* What becomes of this node's VMs, for people; NULL: they may run. */
+/* Describes what is happening to this node's VMs, or returns NULL if they may keep running. */
 const char *self_stop_says(const struct self_stop *s);
 
 #endif

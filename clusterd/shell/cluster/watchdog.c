@@ -2,16 +2,16 @@
 
 #include <string.h>
 
-#define EMPTY_MS 60000 /* where no VM is left, it resets a host whose clusterd hangs for so long */
+#define EMPTY_MS 60000 /* on a node without VMs, a clusterd that hangs this long causes a reset */
 #define AGAIN_MS 1000
-#define FREE     UINT64_MAX /* nobody relies on it */
+#define FREE     UINT64_MAX /* no limit, because no node relies on the watchdog */
 
 static const struct watchdog_port *port(const struct watchdog *w)
 {
     return &w->base->p.watchdog;
 }
 
-/* What the cluster knows of this boot, whichever daemon has said it. */
+/* Returns this node's entry in the state if it describes the current boot, even from an earlier daemon. */
 static const struct node *known_self(const struct watchdog *w)
 {
     const struct node *n = state_node(replica_known(w->replica), w->base->cfg.self);
@@ -19,7 +19,7 @@ static const struct node *known_self(const struct watchdog *w)
     return n != NULL && strcmp(n->boot, w->base->cfg.boot) == 0 ? n : NULL;
 }
 
-/* How long after its last answered heartbeat this node may be petted, or FREE. */
+/* Returns how long after the last answered heartbeat the watchdog may be fed, or FREE. */
 static uint64_t bound_ms(const struct watchdog *w)
 {
     const struct node *n = known_self(w);
@@ -35,7 +35,8 @@ static uint64_t bound_ms(const struct watchdog *w)
     return bound;
 }
 
-/* W4, W6, N4: it promises something only where the promise can be kept, and is wanted. */
+/* Returns the self-fencing time to announce: 0 if there is no trusted watchdog (W4, W6) or the cluster is
+ * disarmed (N4). */
 static uint32_t wanted_ms(const struct watchdog *w)
 {
     const struct state *s = w->replica->st;
@@ -56,7 +57,7 @@ static void promise(struct watchdog *w)
         self->armed_ms == wanted || w->replica->st->level < event_level(EV_NODE_ARMED) || w->base->leaving ||
         w->base->now < w->again_ms || proposal_waits(w->proposals, EV_NODE_ARMED) ||
         !replica_is_current(w->replica) || (wanted != 0 && w->pulse->held_ms == 0)) {
-        return; /* not answered yet: what an earlier daemon has promised holds */
+        return; /* until a heartbeat is answered, the previous announcement stays */
     }
     event_init(&e, EV_NODE_ARMED);
     e.node = w->base->cfg.self;
@@ -83,8 +84,8 @@ static void say_starved(struct watchdog *w, bool starved)
     w->starved = starved;
 }
 
-/* Weakened only now that it is committed (W3): its VMs run on without this daemon, or clusterd.conf names no
- * watchdog any more. */
+/* Disarms the watchdog, which is allowed only after the withdrawal is committed (W3). This happens when
+ * the daemon shuts down, or clusterd.conf no longer names the watchdog. */
 static void release(struct watchdog *w)
 {
     if (!w->released) {
@@ -94,8 +95,8 @@ static void release(struct watchdog *w)
 }
 
 /*
- * Until when it is petted. A daemon that has just begun goes on under the lease of the one before it: what
- * the state says is of the past until this daemon is in it.
+ * Returns until when the watchdog may be fed. A new daemon keeps the previous daemon's lease until its own
+ * session is in the state, because the state may be outdated before that.
  */
 static uint64_t until_ms(struct watchdog *w)
 {
@@ -113,7 +114,8 @@ static uint64_t until_ms(struct watchdog *w)
     if (w->self_stop->reset_ms != 0 && w->self_stop->reset_ms < until) {
         return w->self_stop->reset_ms; /* no_quorum=reset */
     }
-    return w->self_stop->ended && lease_is_over(w->lease) && until < empty ? empty : until; /* C4 */
+    /* A node whose VMs have all stopped keeps feeding the watchdog (C4). */
+    return w->self_stop->ended && lease_is_over(w->lease) && until < empty ? empty : until;
 }
 
 void watchdog_consider(struct watchdog *w)

@@ -1,11 +1,12 @@
 /*
- * watchdog.h - this node's watchdog is petted under a lease, and the others are told what they may rely on
- * (W1 to W3).
+ * watchdog.h - computes how long this node's watchdog may be fed, and announces the node's self-fencing
+ * time (W1 to W3).
  *
- * The lease lasts from the newest heartbeat that a majority has answered (pulse.h), for as long as S2 takes
- * to end this node's VMs. Where none is left it pets on, for it starts none either (C4). What the state says
- * of it, or what is on its way there, binds it; a weaker promise counts here once it is committed, a stronger
- * one from its proposal on.
+ * The lease starts at the newest heartbeat that a majority has answered (pulse.h), and lasts as long as S2
+ * allows for stopping the VMs. A node without VMs keeps feeding after that, because it starts none (C4).
+ *
+ * The node is bound by the self-fencing time in the state, and by any that it has proposed. A longer time
+ * applies only once it is committed; a shorter one applies as soon as it is proposed.
  */
 #ifndef CLUSTERD_SHELL_WATCHDOG_H
 #define CLUSTERD_SHELL_WATCHDOG_H
@@ -20,10 +21,10 @@ struct watchdog {
     struct lease *lease;
     struct proposals *proposals;
     struct self_stop *self_stop;
-    uint32_t asked_ms; /* the promise that was proposed last … */
-    uint64_t again_ms; /* … and when another one may be */
-    uint64_t until_ms; /* it is petted until then */
-    bool joined; /* the state has this daemon: it says all that an earlier one of this boot has promised */
+    uint32_t asked_ms; /* the self-fencing time that was last proposed */
+    uint64_t again_ms; /* earliest time of the next proposal */
+    uint64_t until_ms; /* the watchdog is fed until then */
+    bool joined;       /* the state has this session, so it includes all earlier daemons' announcements */
     bool starved, released;
 };
 
