@@ -6,11 +6,12 @@
 
 #define RENEW_MS   (CLUSTER_ADDRESS_LIFETIME_S * 1000 / 3)
 #define PENDING_MS 250
-#define GAP_MS     500 /* corosync reports the quorum of each new membership a moment after the membership */
-/* If the previous coordinator hangs, its host keeps the address until it expires. That is not a problem. */
+#define GAP_MS     500 /* corosync reports a new membership's quorum slightly later */
+/* Failures are not reported for this long after a takeover, because a hung previous coordinator keeps the
+ * address until it expires. */
 #define TAKEOVER_MS (CLUSTER_ADDRESS_LIFETIME_S * 1000 + 3 * RENEW_MS)
 
-/* error: empty if this node holds the address. */
+/* Reports the address's state to the cluster. `error` is empty if this node holds the address. */
 static void report(struct address *a, const char *error)
 {
     const struct address_report *known = address_report(a->replica->st);
@@ -24,12 +25,13 @@ static void report(struct address *a, const char *error)
     e.node = a->base->cfg.self;
     base_put(a->base, &e, "address", "%s", a->wanted);
     if (error[0] == '\0' || event_set_text(&e, error) == 0) {
-        (void)propose(a->proposals, &e, 0); /* after a failure, the next renewal tries again */
+        (void)propose(a->proposals, &e, 0); /* on failure, the next renewal retries */
     }
     event_fini(&e);
 }
 
-/* Otherwise the address would be interrupted whenever a node joins or leaves. */
+/* Returns true during a short gap in quorum, in which the address is kept. Otherwise it would be
+ * interrupted whenever a node joins or leaves. */
 static bool awaits_quorum(struct address *a)
 {
     const struct journal *j = a->replica->j;

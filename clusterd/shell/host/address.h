@@ -13,10 +13,10 @@ struct address {
     struct base *base;
     struct replica *replica;
     struct proposals *proposals;
-    char wanted[SUBNET_ADDRESS]; /* what the port was last asked to hold; empty: nothing */
+    char wanted[SUBNET_ADDRESS]; /* the address last requested from the port; may be empty */
     uint64_t renew_ms;
-    uint64_t leads_ms;    /* since when this node is the coordinator; 0: it is not */
-    uint64_t gap_ends_ms; /* without quorum, the address is kept until then; 0: there is no such gap */
+    uint64_t leads_ms;    /* since when this node is the coordinator, or 0 */
+    uint64_t gap_ends_ms; /* without quorum, the address is kept until then; otherwise 0 */
 };
 
 void address_consider(struct address *a);

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOK_MS 10000 /* also after a start: libvirt may still be starting its networks */
+#define LOOK_MS 10000 /* also the initial delay, as libvirt may still be starting its networks */
 
-/* A VM's card. */
+/* A VM's network interface. */
 struct card {
     const char *name; /* "bridge:br0", "network:default" */
     const struct vm *vm;
@@ -26,7 +26,8 @@ static int by_name(const void *a, const void *b)
     return strcmp(((const struct card *)a)->name, ((const struct card *)b)->name);
 }
 
-/* All VMs' cards by the names of their networks; the caller frees them. NULL: none, or no memory. */
+/* Lists the interfaces of all VMs, sorted by network name. The caller frees the list. Returns NULL if
+ * there are none or memory runs out. */
 static struct card *list_cards(const struct state *st, unsigned *n)
 {
     struct card *all;
@@ -48,7 +49,7 @@ static struct card *list_cards(const struct state *st, unsigned *n)
     return all;
 }
 
-/* Those before *at have smaller names. */
+/* Searches the sorted list from *at onwards, so names must be queried in ascending order. */
 static bool was_missing(const struct bridges *b, unsigned *at, const char *name)
 {
     while (*at < b->missings && strcmp(b->missing[*at], name) < 0) {
@@ -57,7 +58,7 @@ static bool was_missing(const struct bridges *b, unsigned *at, const char *name)
     return *at < b->missings && strcmp(b->missing[*at], name) == 0;
 }
 
-/* False: no memory. The next look sees it. */
+/* Returns false if memory runs out; the next check then tries again. */
 static bool note_missing(struct bridges *b, const char *name)
 {
     char(*more)[NAME_SIZE] = realloc(b->missing, (b->missings + 1) * sizeof *more);

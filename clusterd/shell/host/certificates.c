@@ -6,8 +6,8 @@
 #include "shell/run/agent_output.h"
 
 #define CHECK_MS 300000 /* libvirt's TLS socket can fail at any time */
-#define WANT_MS  20000  /* while it has none, and has to: an operator gives it one */
-#define LOOK_MS  60000  /* libvirt may hang */
+#define WANT_MS  20000  /* shorter interval while an operator must still fix the TLS setup */
+#define LOOK_MS  60000  /* timeout of one check; libvirt may hang */
 
 static struct hash list_hash(const struct certificates *c)
 {
@@ -17,7 +17,7 @@ static struct hash list_hash(const struct certificates *c)
     return list[0] != '\0' ? hash_bytes(zero, list, strlen(list)) : zero;
 }
 
-/* VMs may go by TLS alone. */
+/* Returns true if migrations must use TLS. */
 static bool must_have(const struct certificates *c)
 {
     return c->replica->st->opt.migration_transport == MEMORY_BY_TLS;
@@ -54,7 +54,7 @@ static uint64_t certificates_next_ms(const void *module)
     return is_due(c) ? c->base->now : c->look_ms;
 }
 
-/* Better told now than by the first VM that cannot move. */
+/* Reports a setup that conflicts with migration_transport=tls, before a migration fails on it. */
 static void judge_tls(const struct certificates *c, const char *serials, char trouble[TEXT_SIZE])
 {
     const char *uri = c->base->cfg.migration_uri != NULL ? c->base->cfg.migration_uri : "";

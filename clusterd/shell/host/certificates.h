@@ -1,14 +1,15 @@
 /*
- * certificates.h - this host's certificates and TLS socket are checked every five minutes, and when those of
- * another one are to be refused. The program `host` does the work (agents/host/certificates.c); what the
- * others have to know is proposed.
+ * certificates.h - checks this host's certificates and TLS socket every five minutes, and whenever the
+ * revocation list changes. The `host` program does the work (agents/host/certificates.c), and changes are
+ * reported to the cluster.
  */
 #ifndef CLUSTERD_SHELL_CERTIFICATES_H
 #define CLUSTERD_SHELL_CERTIFICATES_H
 
 #include "shell/host/probe.h"
 
-/* After a start, at which they are looked at anyway (host/certificates.c). */
+/* Delay of the first check, because the certificates are already checked at startup
+ * (agents/host/certificates.c). */
 #define CERTIFICATES_FIRST_MS 60000
 
 struct certificates {
@@ -17,8 +18,8 @@ struct certificates {
     struct proposals *proposals;
     struct runs *runs;
     uint64_t look_ms;
-    struct hash refused; /* the list that was given to the last look */
-    bool needed;         /* VMs could move by TLS alone then */
+    struct hash refused; /* hash of the revocation list used in the last check */
+    bool needed;         /* migration_transport=tls was set at the last check */
 };
 
 extern const struct probe certificates_probe;

@@ -108,7 +108,7 @@ static void fini(void *module)
 }
 
 const struct probe load_probe = {
-    .fact = EV_BALANCE_RESULT, /* it proposes nothing, but older nodes could not read its samples */
+    .fact = EV_BALANCE_RESULT, /* never proposed; waits for the level that can read samples */
     .purpose = RUN_LOAD,
     .one_at_a_time = true,
     .consider = consider,

@@ -13,8 +13,8 @@ struct load_watch {
     struct outbox *outbox;
     struct runs *runs;
     struct loads table;
-    struct load_counters counters; /* of the last reading */
-    uint64_t read_ms;              /* when that began */
+    struct load_counters counters; /* from the last reading */
+    uint64_t read_ms;              /* when the last reading began */
     bool failing;
 };
 
@@ -22,7 +22,7 @@ extern const struct probe load_probe;
 
 /* Updates the table's clocks. */
 void load_clock(struct load_watch *w);
-/* SHELL_LOAD; false: it makes no sense. */
+/* Handles a SHELL_LOAD message. Returns false if it is malformed. */
 bool load_heard(struct load_watch *w, uint32_t from, struct rd *r);
 
 #endif

@@ -37,7 +37,7 @@ bool load_counters_parse(const char *output, struct load_counters *c)
                    &v->network_bytes) == 7) {
             c->vms++;
         } else if (sscanf(text, "host %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64, &c->time_us, &c->cpu_us,
-                          &c->stall_us, &c->available_kib) == 4) { /* the last line */
+                          &c->stall_us, &c->available_kib) == 4) { /* the "host" line comes last */
             qsort(c->vm, c->vms, sizeof *c->vm, by_uuid);
             return true;
         }
@@ -51,7 +51,7 @@ static uint32_t clamped(double value)
     return value < UINT32_MAX ? (uint32_t)value : UINT32_MAX;
 }
 
-/* A counter falls when a vCPU or a network interface is unplugged. */
+/* Returns 0 if the counter has decreased, as it does when a vCPU or network interface is unplugged. */
 static uint32_t rate(uint64_t before, uint64_t now, double factor)
 {
     return now > before ? clamped((double)(now - before) * factor) : 0;

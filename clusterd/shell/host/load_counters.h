@@ -10,16 +10,18 @@ struct vm_counters {
 };
 
 struct load_counters {
-    uint64_t time_us; /* 0: there are none */
+    uint64_t time_us; /* 0 if there is no reading */
     uint64_t cpu_us, stall_us, available_kib;
     struct vm_counters *vm; /* owned, sorted by uuid */
     unsigned vms;
 };
 
 void load_counters_fini(struct load_counters *c);
-/* False if the output is incomplete, or there is no memory. *c needs load_counters_fini() in any case. */
+/* Returns false if the output is incomplete or memory runs out. Call load_counters_fini() on *c in any
+ * case. */
 bool load_counters_parse(const char *output, struct load_counters *c);
-/* The rates between two readings, of the VMs that the state has on that node. False: no time has passed. */
+/* Computes the rates between two readings, for the host and for the VMs with a claim on `node`. Returns
+ * false if `before` is empty or not older than `now`. */
 bool load_counters_rates(const struct load_counters *before, const struct load_counters *now,
                          const struct state *s, uint32_t node, struct node_sample *out);
 

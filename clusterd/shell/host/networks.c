@@ -4,14 +4,15 @@
 #include <string.h>
 
 #define LOOK_MS 2000
-#define BACK_MS 5000 /* a link that is up again for so long is no flapping one */
+#define BACK_MS 5000 /* a link must stay up this long to count as recovered */
 
 static bool may_look(const struct networks *n)
 {
     return n->base->cfg.networks.find != NULL && n->replica->st->networks > 0;
 }
 
-/* It was said to be down, and is up: since when. The place is the network's own, until another takes it. */
+/* Returns true if a link that was reported as down has been up for BACK_MS. The slot is reset when a
+ * different network takes its index. */
 static bool has_stayed(struct networks *n, unsigned place, const struct network *net, bool up)
 {
     if (strcmp(n->up_of[place], net->name) != 0) {
@@ -22,7 +23,7 @@ static bool has_stayed(struct networks *n, unsigned place, const struct network 
     return up && n->base->now >= n->up_ms[place] + BACK_MS;
 }
 
-/* Adds what is new of one network to the fact. */
+/* Checks one network, and adds any change to the event. */
 static void look(struct networks *n, unsigned place, struct event *e)
 {
     const struct network *net = n->replica->st->network[place];
@@ -32,7 +33,7 @@ static void look(struct networks *n, unsigned place, struct event *e)
     bool up = false, told = (net->told & self) != 0, was = (net->up & self) != 0;
 
     if (known[0] != '\0') {
-        (void)snprintf(address, sizeof address, "%s", known); /* of several it stays with this one */
+        (void)snprintf(address, sizeof address, "%s", known); /* prefer the known address among several */
     }
     if (!n->base->cfg.networks.find(n->base->cfg.networks.ctx, net->subnet, address, &up)) {
         return;
@@ -60,7 +61,7 @@ static void networks_consider(void *module)
         look(n, i, &e);
     }
     if (e.kvs > 0) {
-        (void)propose(n->proposals, &e, 0); /* else the next look says it */
+        (void)propose(n->proposals, &e, 0); /* on failure, the next check retries */
     }
     event_fini(&e);
 }

@@ -1,8 +1,8 @@
 /*
- * networks.h - where this host is in the cluster's networks: its address there, and whether the link is up.
+ * networks.h - reports this host's address and link state in each of the cluster's networks.
  *
- * It looks every few seconds, and what is new becomes a fact. A link that goes down is said at once, one that
- * comes back only once it has stayed: so one that flaps costs little.
+ * They are checked every few seconds, and changes are proposed. A link failure is reported immediately,
+ * but a recovery only after the link has stayed up, so that a flapping link causes few journal entries.
  */
 #ifndef CLUSTERD_SHELL_NETWORKS_H
 #define CLUSTERD_SHELL_NETWORKS_H
@@ -13,10 +13,9 @@ struct networks {
     struct base *base;
     struct replica *replica;
     struct proposals *proposals;
-    uint64_t look_ms; /* the next look */
-    uint64_t
-        up_ms[NETWORKS_KEPT]; /* since when the link is up again that was said to be down; 0: it is not */
-    char up_of[NETWORKS_KEPT][NAME_SIZE]; /* … of which network */
+    uint64_t look_ms;                     /* time of the next check */
+    uint64_t up_ms[NETWORKS_KEPT];        /* since when a link reported as down has been up, or 0 */
+    char up_of[NETWORKS_KEPT][NAME_SIZE]; /* the network that each up_ms slot belongs to */
 };
 
 extern const struct probe networks_probe;

@@ -9,7 +9,7 @@ bool probe_may_run(const struct probe *p, const struct runs *rs)
 
 void probe_consider(const struct probe *p, struct runs *rs, void *module)
 {
-    /* N2: the daemon's exit waits for every program, and one may hang on a storage path. */
+    /* The daemon's exit waits for every program, and a program may hang on storage (N2). */
     if (rs->base->leaving && p->done != NULL) {
         runs_cancel(rs, p->purpose);
     }

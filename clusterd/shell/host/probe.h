@@ -1,8 +1,8 @@
 /*
- * probe.h - a module that checks something on this host periodically, and proposes a fact when it has
- * changed.
+ * probe.h - the interface of a module that checks something on this host periodically, and reports changes
+ * to the cluster.
  *
- * The table in shell.c lists the probes, and calls them in its order.
+ * The table in shell.c lists the probes in the order in which they are called.
  */
 #ifndef CLUSTERD_SHELL_PROBE_H
 #define CLUSTERD_SHELL_PROBE_H
@@ -12,20 +12,22 @@
 
 /* `module` is the probe's own struct. Only consider and next_ms are required. */
 struct probe {
-    enum event_kind fact;     /* what it proposes: it waits until the cluster has that feature level (A13) */
-    enum run_purpose purpose; /* of its programs, if it has `done` */
-    bool one_at_a_time;       /* it waits while one of them runs */
+    enum event_kind fact;     /* the event it proposes; the probe waits for that feature level (A13) */
+    enum run_purpose purpose; /* the purpose of its programs, if it has `done` */
+    bool one_at_a_time;       /* the probe is not called while one of its programs runs */
 
-    /* Does what is due, and says when more will be. These are called only if probe_may_run(). */
+    /* consider() does the work that is due, and next_ms() returns when more is due. Both are called only
+     * if probe_may_run(). */
     void (*consider)(void *module);
     uint64_t (*next_ms)(const void *module);
     void (*applied)(void *module, const struct event *e);
-    /* One of its programs has ended. This frees r. */
+    /* Handles the result of one of the probe's programs, and frees r. */
     void (*done)(void *module, struct run *r, const struct run_result *res);
     void (*fini)(void *module);
 };
 
-/* This node takes part in the cluster and has its current state, so a fact from the probe would count. */
+/* Returns true if this node has joined and its state is current, so that the probe's reports would be
+ * accepted. */
 bool probe_may_run(const struct probe *p, const struct runs *rs);
 /* Calls p->consider if the probe may run. Cancels its programs if this daemon is stopping. */
 void probe_consider(const struct probe *p, struct runs *rs, void *module);

@@ -6,7 +6,7 @@
 #include "core/guest/guest.h"
 #include "shell/host/bridges.h"
 
-#define INTERVAL_MS 5000 /* half of the least network_loss_ms */
+#define INTERVAL_MS 5000 /* half of the minimum network_loss_ms */
 #define HAD_MAX     4096
 
 struct survey {

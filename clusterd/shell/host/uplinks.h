@@ -1,8 +1,8 @@
 /*
- * uplinks.h - reports which networks of the cluster's VMs have lost their uplink on this host.
+ * uplinks.h - reports which VM networks have lost their uplink on this host.
  *
- * A bridge has lost it if none of its physical ports has a carrier, or if its last such port was removed. A
- * bridge that never had one is taken to be host-only.
+ * A bridge has lost its uplink if none of its physical ports has a carrier, or if its last physical port
+ * was removed. A bridge that never had a physical port is assumed to be host-only.
  */
 #ifndef CLUSTERD_SHELL_UPLINKS_H
 #define CLUSTERD_SHELL_UPLINKS_H
@@ -14,7 +14,7 @@ struct uplinks {
     struct replica *replica;
     struct proposals *proposals;
     uint64_t next_ms;
-    uint64_t *had; /* owned: hashes of the networks that have had a port */
+    uint64_t *had; /* owned; name hashes of the networks that have had an uplink */
     unsigned hads;
 };
 

@@ -9,9 +9,9 @@
 #include "core/volume/volume_identity.h"
 #include "shell/run/agent_output.h"
 
-#define RENEW_MS      15000 /* the age of the newest copy that can pass for the volume after a total outage */
-#define RENEW_EACH_MS 2000  /* with many volumes, one round in this time */
-#define RETRY_MS      5000  /* after a read that failed */
+#define RENEW_MS      15000 /* nonce interval; a newer copy could pass for the volume after a total outage */
+#define RENEW_EACH_MS 2000  /* with many volumes, the interval grows by this much per volume */
+#define RETRY_MS      5000  /* after a failed read */
 #define ANNOUNCE_MS   2000  /* an announcement that was not applied is repeated after this time */
 #define VERIFY_MS     10000
 
@@ -20,7 +20,7 @@ void volume_checks_fini(struct volume_checks *vc)
     free(vc->check);
 }
 
-/* ---- parameters of agents ---- */
+/* ---- agent parameters ---- */
 
 static void put_cluster(struct volume_checks *vc, const char *name, struct params *param)
 {
@@ -47,7 +47,7 @@ void volume_checks_put(struct volume_checks *vc, const struct volume *v, const s
     }
     params_put(param, VOLUME_PARAM(nonce), "%llu", (unsigned long long)v->id.current);
     params_put(param, VOLUME_PARAM(storage_id), "%s", v->id.storage);
-    /* D9: that VM would open its disks before this node has verified the new mount. */
+    /* An arriving VM would otherwise open its disks before this node has verified the new mount (D9). */
     if (volume_awaits_arrival(vc->replica->st, v, vc->base->cfg.self)) {
         params_put(param, VOLUME_PARAM(hold_arrivals), "1");
     }
@@ -72,7 +72,7 @@ void volume_checks_put_vm(struct volume_checks *vc, const struct vm *vm, enum jo
         const struct volume *v = st->volume[i];
         bool used = vm_is_on(vm, v) || (job_row(kind)->time == TIME_COPY && copy_is_on(vm->copy, v));
 
-        /* D8: a VM may leave a node that has lost the volume, and a read there would only hang. */
+        /* Skip a volume that this node has lost: the VM may leave, and a read would hang (D8). */
         if (v->id.current != 0 && used && (v->lost & NODE_BIT(vc->base->cfg.self)) == 0) {
             len += (size_t)snprintf(list + len, sizeof list - len, "%s%s=%llu", len > 0 ? " " : "", v->name,
                                     (unsigned long long)v->id.current);
@@ -113,8 +113,9 @@ static uint64_t period_ms(const struct volume_checks *vc)
     return ms > RENEW_MS ? ms : RENEW_MS;
 }
 
-/* step: NONCE_WRITTEN to write the nonce, NONCE_READ to look for it. key: the agent's parameter for it;
- * NULL if this node has read it before, so that the agent does not wait for it. */
+/* Runs the agent to write (NONCE_WRITTEN) or read (NONCE_READ) a nonce. `key` is the agent parameter that
+ * carries the nonce. It is NULL if this node has read the nonce before, so that the agent does not wait
+ * for it. */
 static void verify(struct volume_checks *vc, const struct volume *v, enum nonce_step step, uint64_t nonce,
                    const char *key)
 {
@@ -210,7 +211,7 @@ void volume_checks_consider(struct volume_checks *vc)
     const struct state *st = vc->replica->st;
 
     vc->next_ms = NEVER;
-    if (vc->base->leaving) { /* N2: storage that hangs must not delay the daemon's exit */
+    if (vc->base->leaving) { /* hung storage must not delay the daemon's exit (N2) */
         runs_cancel(vc->runs, RUN_VERIFY);
     }
     if (vc->base->leaving || replica_self(vc->replica) == NULL || !replica_is_current(vc->replica)) {
@@ -248,7 +249,7 @@ uint64_t volume_checks_next_ms(const struct volume_checks *vc)
     return vc->checks > 0 && replica_is_current(vc->replica) ? vc->next_ms : NEVER;
 }
 
-/* Brings forward the next round, or the next read, of each volume of the VM. */
+/* Makes the next round (`round`) or the next read due immediately, for each volume of the VM. */
 static void hurry(struct volume_checks *vc, const char *name, bool round)
 {
     const struct state *st = vc->replica->st;
@@ -274,9 +275,9 @@ void volume_checks_applied(struct volume_checks *vc, const struct event *e, cons
     } else if (c != NULL && e->num == NONCE_WRITTEN) {
         c->announce_ms = 0;
     } else if (o != NULL && (o->kind == OP_STOP || o->kind == OP_SAVE)) {
-        hurry(vc, o->subject, true); /* a copy from before its last write must not have the current nonce */
+        hurry(vc, o->subject, true); /* a copy from before the VM's last write must not verify */
     } else if (e->kind == EV_JOB && e->num == JOB_MIGRATE && e->to == vc->base->cfg.self && a->rc == 0) {
-        hurry(vc, e->subject, false); /* no agent of ours runs on the target of a live migration */
+        hurry(vc, e->subject, false); /* no agent runs on a live migration's target to verify it */
     }
 }
 
@@ -289,7 +290,7 @@ void volume_checks_doubt(struct volume_checks *vc, const struct volume *v)
     }
 }
 
-/* Completes e from the agent's output. Returns whether the cluster has to know. */
+/* Completes e from the agent's output. Returns true if the result must be reported to the cluster. */
 static bool read_result(struct volume_checks *vc, const struct volume *v, const struct run_result *res,
                         struct event *e)
 {
@@ -304,7 +305,7 @@ static bool read_result(struct volume_checks *vc, const struct volume *v, const 
         e->id = number_of(value, 0);
         return wrote || nonce_is_news(v, vc->base->cfg.self, e->index, e->id);
     } else {
-        e->num = NONCE_UNKNOWN; /* D9: never "different", and never a lost volume */
+        e->num = NONCE_UNKNOWN; /* never counts as different or lost storage (D9) */
         (void)event_set_text(e, res->reason);
         return wrote || (v->id.unknown & NODE_BIT(vc->base->cfg.self)) == 0;
     }
@@ -320,7 +321,7 @@ void volume_checks_done(struct volume_checks *vc, struct run *r, const struct ru
         if (read_result(vc, v, res, &r->result)) {
             report(vc, v, &r->result);
         }
-        if (r->result.num == NONCE_REMOUNTED) { /* it is rejected while the volume is busy */
+        if (r->result.num == NONCE_REMOUNTED) { /* retry: a busy volume rejects this report */
             c->read_ms = vc->base->now + RETRY_MS;
         }
     }

@@ -1,7 +1,8 @@
 /*
- * volume_check.h - this node's part in verifying that a volume is the same storage everywhere (D9): it
- * announces and writes nonces when it is the writer, and reads each new one. core/volume/volume_identity.h
- * has the rules.
+ * volume_check.h - this node's part in verifying that all nodes see the same storage for a volume (D9).
+ *
+ * The node reads each new nonce (verification marker), and announces and writes nonces when it is the
+ * writer. The rules are in core/volume/volume_identity.h.
  */
 #ifndef CLUSTERD_SHELL_VOLUME_CHECK_H
 #define CLUSTERD_SHELL_VOLUME_CHECK_H
@@ -13,9 +14,9 @@ struct volume_check {
     char name[NAME_SIZE];
     uint64_t read;        /* the highest nonce that a read was started for */
     uint64_t written;     /* the last nonce that a write was started for */
-    uint64_t read_ms;     /* the next read, even if there is no new nonce */
-    uint64_t renew_ms;    /* the next regular round */
-    uint64_t announce_ms; /* no announcement before this time */
+    uint64_t read_ms;     /* when to read again, even without a new nonce */
+    uint64_t renew_ms;    /* when the next regular round is due */
+    uint64_t announce_ms; /* earliest time of the next announcement */
 };
 
 struct volume_checks {
@@ -32,14 +33,15 @@ void volume_checks_fini(struct volume_checks *vc);
 void volume_checks_consider(struct volume_checks *vc);
 uint64_t volume_checks_next_ms(const struct volume_checks *vc);
 void volume_checks_applied(struct volume_checks *vc, const struct event *e, const struct applied *a);
-/* Reads the nonce of the volume as soon as possible. */
+/* Schedules an immediate read of the volume's nonce. */
 void volume_checks_doubt(struct volume_checks *vc, const struct volume *v);
 void volume_checks_done(struct volume_checks *vc, struct run *r, const struct run_result *res);
-/* Adds the parameters by which the SharedVolume agent recognises the volume's storage. job: NULL for a
- * monitor or a mount outside of a job. */
+/* Adds the parameters with which the SharedVolume agent identifies the volume's storage. `job` is NULL for
+ * a monitor or a mount outside a job. */
 void volume_checks_put(struct volume_checks *vc, const struct volume *v, const struct job *job,
                        struct params *param);
-/* Adds the parameters by which the VirtualMachine agent checks the VM's volumes immediately before a job. */
+/* Adds the parameters with which the VirtualMachine agent verifies the VM's volumes immediately before a
+ * job. */
 void volume_checks_put_vm(struct volume_checks *vc, const struct vm *vm, enum job_kind kind,
                           struct params *param);
 

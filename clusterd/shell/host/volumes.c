@@ -7,13 +7,13 @@
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
 
-#define LOOK_MS      60000 /* on average */
+#define LOOK_MS      60000 /* average interval of the regular check */
 #define NOT_MOUNTED  7     /* OCF_NOT_RUNNING */
 #define SEEK_MS      10000
-#define SEEK_MOST_MS 20000 /* a mount may take so long */
-#define TIME_MS      2000  /* between two measurements of the latency */
-#define TIMED_STARTS 4     /* fewer are no boot storm */
-#define STAMP_MS     2000  /* well within what agents/host/inspect_storage.c watches */
+#define SEEK_MOST_MS 20000 /* timeout of one poll, which may have to mount the storage */
+#define TIME_MS      2000  /* interval of latency measurements */
+#define TIMED_STARTS 4     /* fewer simultaneous starts do not count as a boot storm */
+#define STAMP_MS     2000  /* well within the period that agents/host/inspect_storage.c observes */
 
 static bool is_here(const struct volumes *vs, const struct volume *v)
 {
@@ -31,8 +31,8 @@ static bool is_looked_at(const struct volumes *vs, const struct volume *v, enum 
 }
 
 /*
- * Without its source: where that was mounted anew, what is mounted at the volume's path may go on working,
- * and VMs that use it would keep a start from changing it.
+ * Runs the monitor action without the `source` parameter. If the source was remounted, the volume's own
+ * mount may still work, and VMs using it would keep a restart from replacing it.
  */
 static int look(struct volumes *vs, struct run *r, const struct volume *v)
 {
@@ -60,15 +60,15 @@ static void begin(struct volumes *vs, const struct volume *v)
     }
 }
 
-/* ---- storage that comes later ---- */
+/* ---- waiting for storage ---- */
 
 static bool may_look(const struct volumes *vs)
 {
     return !vs->base->leaving && replica_self(vs->replica) != NULL && replica_is_current(vs->replica);
 }
 
-/* It could not be started here, and is to be; or the witness is on it, whose vote a term may need to be
- * opened. */
+/* Returns true if the volume failed to start here and awaits a retry, or holds a witness that cannot be
+ * opened. The witness's vote may be needed to open a term. */
 static bool waits(const struct volumes *vs, const struct volume *v)
 {
     return !vs->base->leaving && !v->removing && !volume_is_exclusive(v) &&
@@ -95,7 +95,7 @@ static void seek(struct volumes *vs, const struct volume *v)
     }
 }
 
-/* The place of that hash; NULL: there is none. */
+/* Returns the slot that holds this hash, or NULL. */
 static uint64_t *find_missing(struct volumes *vs, uint64_t hash)
 {
     for (unsigned i = 0; i < VOLUMES_SOUGHT; i++) {
@@ -106,7 +106,8 @@ static uint64_t *find_missing(struct volumes *vs, uint64_t hash)
     return NULL;
 }
 
-/* What was never missing has another reason not to start, of which a mount tells nothing. */
+/* Notifies the coordinator only if the storage was seen missing before. Otherwise the start failed for
+ * another reason, and a successful mount proves nothing. */
 void volumes_sought(struct volumes *vs, struct run *r, const struct run_result *res)
 {
     const struct volume *v = state_volume(vs->replica->st, r->job.subject);
@@ -122,7 +123,7 @@ void volumes_sought(struct volumes *vs, struct run *r, const struct run_result *
         buf_u8(&b, SHELL_STORAGE);
         buf_u8(&b, SHELL_MESSAGE_FORMAT);
         buf_str(&b, v->name);
-        if (!b.failed) { /* else the cluster tries again by itself, later */
+        if (!b.failed) { /* otherwise the cluster's own retry follows later */
             outbox_send(vs->outbox, b.data, b.len);
         }
         buf_fini(&b);
@@ -130,8 +131,8 @@ void volumes_sought(struct volumes *vs, struct run *r, const struct run_result *
     run_free(vs->runs, r);
 }
 
-/* D8: another node has lost it. Whether that is its way or the storage itself show those who still write to
- * it. */
+/* Returns true if another node has lost the volume. Successful writes from this node show that only that
+ * node's path has failed, and not the storage (D8). */
 static bool is_watched(const struct volumes *vs, const struct volume *v)
 {
     return v->lost != 0 && may_look(vs) && is_here(vs, v);
@@ -152,8 +153,8 @@ static void seek_all(struct volumes *vs)
     }
 }
 
-/* A16: an absent node may only be partitioned. `quorum force` there sees by our stamp on this volume that we
- * are alive. NULL: no node is absent. */
+/* Returns the volume on which to write a liveness stamp while a node is absent, or NULL. The absent node
+ * may only be partitioned, and `quorum force` there sees from the stamp that this node is alive (A16). */
 static const struct volume *to_stamp(const struct volumes *vs)
 {
     const struct state *st = vs->replica->st;
@@ -166,13 +167,15 @@ static const struct volume *to_stamp(const struct volumes *vs)
     return v;
 }
 
-/* All nodes see the same free space and latency, so the first one that has the volume reports them. */
+/* Returns true if this is the lowest node that has the volume. All nodes see the same free space and
+ * latency, so only that node reports them. */
 static bool reports(const struct volumes *vs, const struct volume *v)
 {
     return (v->online & (NODE_BIT(vs->base->cfg.self) - 1)) == 0;
 }
 
-/* VMs are booting from it, so its latency decides how many more may start (start_latency_ms). */
+/* Returns true while VMs are booting from the volume, because its latency limits further starts
+ * (start_latency_ms). */
 static bool is_timed(const struct volumes *vs, const struct volume *v)
 {
     const struct state *st = vs->replica->st;
@@ -201,8 +204,7 @@ void volumes_consider(struct volumes *vs)
         vs->stamp_ms = vs->base->now + STAMP_MS;
         begin(vs, to_stamp(vs));
     }
-    if (vs->base->leaving) { /* N2: its end waits for all that runs, and a storage path that hangs would make
-                          it late */
+    if (vs->base->leaving) { /* hung storage must not delay the daemon's exit (N2) */
         runs_cancel(vs->runs, RUN_VOLUME);
         runs_cancel(vs->runs, RUN_SEEK);
     }
@@ -212,7 +214,7 @@ void volumes_consider(struct volumes *vs)
     if (!may_look(vs) || vs->base->now < vs->look_ms) {
         return;
     }
-    /* Each node at another time, for each look writes to the storage. */
+    /* Randomized, so that the nodes' checks do not all write to the storage simultaneously. */
     vs->look_ms = vs->base->now + LOOK_MS / 2 + vs->base->p.clock.random(vs->base->p.clock.ctx) % LOOK_MS;
     for (unsigned i = 0; i < vs->replica->st->volumes; i++) {
         begin(vs, vs->replica->st->volume[i]);
@@ -247,7 +249,7 @@ void volumes_doubt(struct volumes *vs, const struct vm *vm)
     }
 }
 
-/* It may be an I/O error that has paused a VM here. */
+/* Returns true if the inventory lists a paused VM, which may have had an I/O error. */
 static bool has_paused(const struct event *inventory)
 {
     for (unsigned i = 0; i < inventory->kvs; i++) {
@@ -278,7 +280,8 @@ static bool differs(uint64_t known, uint64_t now, uint64_t least)
     return by > known / 16 && by > least;
 }
 
-/* So much that people should know. Where a volume is nearly full, little is much. */
+/* Returns true if the free space has changed enough to report. Smaller changes count when the volume is
+ * nearly full. */
 static bool room_differs(uint64_t known, uint64_t now, uint64_t size)
 {
     uint64_t low = volume_low_bytes(size);
@@ -287,7 +290,8 @@ static bool room_differs(uint64_t known, uint64_t now, uint64_t size)
            differs(known, now, now < low || known < low ? low / 64 : size / 1024);
 }
 
-/* Each node reports the disks for itself (D7). */
+/* Returns true if a successful check has something to report. Each node reports its own view of the
+ * volume's LUNs (D7). */
 static bool has_news(const struct volumes *vs, const struct volume *v, const struct event *e)
 {
     uint64_t size = event_get_u64(e, "size_bytes", v->size_bytes);
@@ -296,7 +300,7 @@ static bool has_news(const struct volumes *vs, const struct volume *v, const str
         return true;
     }
     if (v->lost != 0 && (v->written & NODE_BIT(vs->base->cfg.self)) == 0) {
-        return true; /* D8 */
+        return true; /* proves that the storage is still writable (D8) */
     }
     if (identity_is_news(v, e)) {
         return true;
@@ -308,7 +312,7 @@ static bool has_news(const struct volumes *vs, const struct volume *v, const str
             room_differs(v->free_bytes, event_get_u64(e, "free_bytes", v->free_bytes), size));
 }
 
-/* why: it has failed here; NULL: it works. */
+/* Reports the result of a check. `why` describes the failure, or is NULL if the volume works. */
 static void tell(struct volumes *vs, struct run *r, const char *why)
 {
     struct event *e = &r->result;
@@ -329,7 +333,7 @@ void volumes_done(struct volumes *vs, struct run *r, const struct run_result *re
 
     if (is_here(vs, v) && res->started && !r->cancelled) {
         if (!works && !r->monitor_repeated &&
-            !(res->timed_out && vs->replica->st->level >= 6)) { /* that was long enough */
+            !(res->timed_out && vs->replica->st->level >= 6)) { /* a timeout is not retried */
             r->monitor_repeated = true;
             if (look(vs, r, v) == 0) {
                 return;
