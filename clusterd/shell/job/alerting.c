@@ -7,7 +7,7 @@
 #include "common/why.h"
 #include "core/alert/alert.h"
 
-/* ---- what it is told ---- */
+/* ---- the program's environment ---- */
 
 static void put_time(struct params *param, int64_t ms)
 {
@@ -24,7 +24,7 @@ static void put_time(struct params *param, int64_t ms)
     params_put(param, "CRM_alert_timestamp_usec", "%06d", (int)(ms % 1000) * 1000);
 }
 
-/* As Pacemaker has it for a resource: a VM or a volume. */
+/* Adds Pacemaker's variables for a resource alert, which is used for VMs and volumes. */
 static void put_resource(struct params *param, const struct notice *n)
 {
     params_put(param, "CRM_alert_rsc", "%s", n->subject);
@@ -55,7 +55,7 @@ static void put_pacemaker(struct jobs *js, struct params *param, const struct no
         params_put(param, "CRM_alert_attribute_name", "%s", event_key((enum event_kind)n->event));
         params_put(param, "CRM_alert_attribute_value", "%s", n->text);
     }
-    params_put(param, "CRM_alert_version", "%s", "2.1"); /* whose variables these are */
+    params_put(param, "CRM_alert_version", "%s", "2.1"); /* the Pacemaker version that is emulated */
     params_put(param, "CRM_alert_kind", "%s", kind);
     params_put(param, "CRM_alert_node", "%s", n->node);
     params_put(param, "CRM_alert_desc", "%s", desc);
@@ -89,7 +89,7 @@ static void put_notice(struct jobs *js, struct params *param, const struct alert
     }
 }
 
-/* ---- the program ---- */
+/* ---- running the program ---- */
 
 int alerting_run(struct jobs *js, struct run *r)
 {

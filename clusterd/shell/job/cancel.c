@@ -12,13 +12,13 @@ bool cancel_interrupts(const struct jobs *js, const struct run *r)
         return false;
     }
     if (r->job.kind == JOB_MIGRATE && progress_is_post_copy(progress_live_of(js->progress, o->id))) {
-        return false; /* C5: its agent must stay to resume the migration if the link fails */
+        return false; /* the agent must stay to resume post-copy if the link fails (C5) */
     }
     return cancel_effect_on(s, &r->job) == CANCEL_INTERRUPTS;
 }
 
-/* S7: the saved state is committed, so the VM can be restored from its file. Every later agent of the VM on
- * this node would wait behind the receiver. */
+/* Stopping the preload is safe because the saved state is committed, so the VM can be restored from its
+ * file (S7). Otherwise every later agent for the VM on this node would queue behind the preload. */
 bool cancel_ends_receiving(const struct jobs *js, const struct run *r)
 {
     const struct vm *vm = state_vm(js->replica->st, r->job.subject);

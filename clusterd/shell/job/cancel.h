@@ -1,12 +1,13 @@
-/* cancel.h - the agents of cancelled operations are interrupted where that is safe (L2). */
+/* cancel.h - decides when the agent of a cancelled operation can be interrupted safely (L2). */
 #ifndef CLUSTERD_SHELL_CANCEL_H
 #define CLUSTERD_SHELL_CANCEL_H
 
 #include "shell/job/job.h"
 
-/* The run is the job of a cancelled operation, and is to be interrupted. */
+/* Returns true if the run belongs to a cancelled operation and should be interrupted. */
 bool cancel_interrupts(const struct jobs *js, const struct run *r);
-/* The run receives the memory of a VM that is saved by now, for an operation that no longer needs it. */
+/* Returns true if the run is preloading a VM's memory, the save has completed, and the operation no longer
+ * needs the preload. */
 bool cancel_ends_receiving(const struct jobs *js, const struct run *r);
 
 #endif

@@ -2,11 +2,11 @@
 
 #include "core/decide/decide.h"
 
-#define QUIET_MS    200 /* by default a coordinator says something twice as often (quiet_after_ms()) */
-#define PROOF_MS    50  /* … and what it said while this daemon was busy has been read by then */
+#define QUIET_MS    200 /* two default heartbeat intervals (quiet_after_ms()) */
+#define PROOF_MS    50  /* extra time to read messages that queued while this daemon was busy */
 #define AGENTS_EACH 2   /* one for "off", one for "status" (fencing.c) */
 
-/* Two heartbeats, which may have been set to be rare (clusterd.conf). */
+/* Returns two heartbeat intervals, which clusterd.conf may have lengthened. */
 static uint64_t quiet_after_ms(const struct doubt *d)
 {
     uint64_t two = 2 * (uint64_t)d->base->cfg.heartbeat_ms;
@@ -14,7 +14,7 @@ static uint64_t quiet_after_ms(const struct doubt *d)
     return two > QUIET_MS ? two : QUIET_MS;
 }
 
-/* Nobody is heard, not even this node itself, though a term is open. */
+/* Returns true if no messages arrive, not even this node's own, although a term is open. */
 static bool is_quiet(struct doubt *d)
 {
     uint64_t now = d->base->now;
@@ -27,7 +27,7 @@ static bool is_quiet(struct doubt *d)
     return now >= d->quiet_ms + PROOF_MS && (d->about != 0 || replica_is_led(d->replica));
 }
 
-/* Who would be fenced, if it were lost. */
+/* Returns the nodes that may have failed and would then be fenced. */
 static node_set in_doubt(const struct doubt *d, bool quiet)
 {
     const struct state *s = d->replica->st;
@@ -46,8 +46,8 @@ static node_set in_doubt(const struct doubt *d, bool quiet)
     return found;
 }
 
-/* The coordinator fences; or who is likely to follow it, where it may be lost itself (A3: of equals the
- * lowest). */
+/* Returns true if this node would run the fencing: it is the coordinator, or the likely successor of a
+ * suspected coordinator (the lowest node ID, A3). */
 static bool may_fence(const struct doubt *d, node_set doubted)
 {
     uint32_t first = d->replica->coordinator;
@@ -79,7 +79,7 @@ void doubt_consider(struct doubt *d)
     const struct state *s = d->replica->st;
     node_set now = in_doubt(d, is_quiet(d));
 
-    if (s->disarm.index != 0 || d->base->leaving) { /* N4: nothing is fenced */
+    if (s->disarm.index != 0 || d->base->leaving) { /* no fencing while disarmed (N4) */
         if (d->about != 0) {
             d->base->p.run.prepare(d->base->p.run.ctx, NULL, 0);
         }
@@ -101,5 +101,5 @@ uint64_t doubt_next_ms(const struct doubt *d)
 {
     uint64_t next = d->quiet_ms != 0 ? d->quiet_ms + PROOF_MS : d->presence->word_ms + quiet_after_ms(d);
 
-    return next > d->base->now ? next : NEVER; /* seen; the next word, or corosync's, begins anew */
+    return next > d->base->now ? next : NEVER; /* the next message restarts the timer */
 }

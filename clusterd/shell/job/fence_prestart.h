@@ -1,8 +1,10 @@
 /*
- * fence_prestart.h - a node may be lost: it is out of the ring or its daemon is gone, or nobody is heard, as
- * it is while corosync takes a dead host out of its ring. Nothing of that is committed, and it may pass.
- * Meanwhile the fence agents that would be needed are started and wait (ports.h), so that a fence need not
- * wait for them.
+ * fence_prestart.h - starts fence agents in advance when a node may have failed, so that fencing need not
+ * wait for their startup (ports.h).
+ *
+ * A node is suspected if it has left the ring or its daemon is gone. All nodes are suspected if no
+ * messages arrive, as happens while corosync removes a dead host. A suspicion is not committed, and may
+ * turn out to be wrong.
  */
 #ifndef CLUSTERD_SHELL_FENCE_PRESTART_H
 #define CLUSTERD_SHELL_FENCE_PRESTART_H
@@ -13,8 +15,8 @@ struct doubt {
     struct base *base;
     struct replica *replica;
     struct presence *presence;
-    node_set about;    /* agents were started for these */
-    uint64_t quiet_ms; /* since when nobody is heard; 0: somebody is */
+    node_set about;    /* the nodes for which agents were started */
+    uint64_t quiet_ms; /* since when no messages have arrived, or 0 */
 };
 
 void doubt_consider(struct doubt *d);

@@ -8,9 +8,9 @@
 #include "core/fence/verify.h"
 #include "shell/job/fencing.h"
 
-#define FIRST_MS     1000  /* `fence add` tests a new device itself, and some devices allow one login only */
-#define PAUSE_MS     2000  /* after the first round; it doubles, … */
-#define PAUSE_MAX_MS 60000 /* … up to this */
+#define FIRST_MS     1000  /* `fence add` tests a new device itself, and some allow only one login */
+#define PAUSE_MS     2000  /* delay after the first round */
+#define PAUSE_MAX_MS 60000 /* the delay doubles up to this limit */
 
 static bool may_probe(const struct jobs *js)
 {
@@ -18,7 +18,8 @@ static bool may_probe(const struct jobs *js)
            journal_is_open(js->replica->j) && replica_self(js->replica) != NULL;
 }
 
-/* A fence, a confirmation or a test needs the device, and must not queue behind a query that hangs. */
+/* Returns true if a fence, confirmation or test job needs the device. Such a job must not queue behind a
+ * hung query. */
 static bool is_needed(const struct state *s, const struct fence_device *f)
 {
     for (unsigned i = 0; i < s->jobs; i++) {
@@ -32,8 +33,8 @@ static bool is_needed(const struct state *s, const struct fence_device *f)
     return false;
 }
 
-/* Nodes that are up, and for which a query could verify the device. D7: a key is verified as it is
- * registered. */
+/* Returns the running nodes for which a query could verify the device. A disk fencing key is verified when
+ * it is registered instead (D7). */
 static node_set missing_of(const struct jobs *js, const struct fence_device *f)
 {
     const struct state *s = js->replica->st;
@@ -42,7 +43,8 @@ static node_set missing_of(const struct jobs *js, const struct fence_device *f)
     return open == 0 || fence_has_keys(s, f) || fence_is_message(f->agent) ? 0 : open & fence_nodes_up(s);
 }
 
-/* Who queries the device about the target in this round. Many hosts cannot reach their own BMC. */
+/* Returns the node that queries the device about `target` in this round. It avoids the target, because
+ * many hosts cannot reach their own BMC. */
 static uint32_t whose_turn(const struct jobs *js, const struct fence_device *f, uint32_t target,
                            unsigned round)
 {
@@ -61,7 +63,7 @@ static uint32_t whose_turn(const struct jobs *js, const struct fence_device *f, 
 static void begin_round(const struct jobs *js, struct fence_pending *p, const struct fence_device *f)
 {
     uint64_t pause = (uint64_t)PAUSE_MS << (p->rounds < 8 ? p->rounds : 8);
-    bool idle = p->todo == 0; /* else a plug that hangs would keep the later ones from their turn */
+    bool idle = p->todo == 0; /* finish the last round first, or a hung plug would starve the others */
 
     for (uint32_t id = 1; id <= NODES_MAX && idle; id++) {
         if ((p->missing & NODE_BIT(id)) != 0 && whose_turn(js, f, id, p->rounds) == js->base->cfg.self) {
@@ -99,7 +101,7 @@ static void query_next(struct jobs *js, struct fence_pending *p)
     }
 }
 
-/* NULL: out of memory, the daemon stops. */
+/* Finds or creates the device's schedule. If memory runs out, fails the shell and returns NULL. */
 static struct fence_pending *pending_of(struct fence_probe *fp, const struct fence_device *f)
 {
     struct fence_pending *p = fp->first;
@@ -144,7 +146,7 @@ static void probe_device(struct fence_probe *fp, const struct fence_device *f)
     }
 }
 
-/* Drops the schedules that are no longer needed, or all. */
+/* Frees the schedules that are no longer needed, or all of them. */
 static void drop_pending(struct fence_probe *fp, bool all)
 {
     for (struct fence_pending **at = &fp->first; *at != NULL;) {

@@ -1,24 +1,24 @@
 /*
- * fence_probe.h - N5: fence devices are queried until they are verified for all their nodes that are up, and
- * this node refutes a device that has reported it as off (core/fence/verify.h).
+ * fence_probe.h - queries each fence device until it is verified for all of its running nodes (N5). This
+ * node also refutes a device that has reported it as off (core/fence/verify.h).
  *
- * All nodes keep the same schedule, with growing pauses, and take turns: the route to a device may be broken
- * on one of them. Only an answer that changes the state is proposed.
+ * All nodes follow the same schedule with growing delays, and take turns, because one node's route to a
+ * device may be broken. An answer is proposed only if it changes the state.
  */
 #ifndef CLUSTERD_SHELL_FENCE_PROBE_H
 #define CLUSTERD_SHELL_FENCE_PROBE_H
 
 #include "shell/job/job.h"
 
-/* A device that is not verified for some node that is up. */
+/* The query schedule of a device that is unverified for some running node. */
 struct fence_pending {
     struct fence_pending *next;
     char name[NAME_SIZE];
-    uint64_t added;   /* as in the device: other settings restart the schedule, … */
-    node_set missing; /* … and so does one more node to verify */
-    node_set todo;    /* this node queries them, one after the other */
+    uint64_t added;   /* as in the device; new settings restart the schedule */
+    node_set missing; /* nodes to verify; an additional one restarts the schedule */
+    node_set todo;    /* nodes that this node still has to query, one at a time */
     unsigned rounds;
-    uint64_t next_ms; /* of the next round */
+    uint64_t next_ms; /* time of the next round */
 };
 
 struct fence_probe {
@@ -29,7 +29,7 @@ struct fence_probe {
 void fence_probe_fini(struct fence_probe *fp);
 void fence_probe_consider(struct fence_probe *fp);
 uint64_t fence_probe_next_ms(const struct fence_probe *fp);
-/* A fence agent of RUN_FENCE_PROBE has ended; r is taken over. */
+/* Handles the result of a RUN_FENCE_PROBE agent. Takes ownership of r. */
 void fence_probe_done(struct fence_probe *fp, struct run *r, const struct run_result *res);
 
 #endif

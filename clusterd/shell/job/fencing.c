@@ -10,8 +10,8 @@
 #include "shell/run/agent_output.h"
 
 /*
- * D7: the key of a node for fence_scsi. The agent would make one of the node's name, which another one may
- * get, too; or of its place in corosync's list, which changes.
+ * Adds the target's reservation key for fence_scsi, unless one is configured (D7). The agent's own keys
+ * are unsuitable: a hash of the node's name may collide, and the position in corosync's list can change.
  */
 static bool put_key(struct jobs *js, const struct fence_device *f, uint32_t target, struct params *param)
 {
@@ -27,7 +27,8 @@ static bool put_key(struct jobs *js, const struct fence_device *f, uint32_t targ
     return true;
 }
 
-/* What the agent needs for this target. False: of the device's nodes nothing tells it which one that is. */
+/* Adds the device's parameters for this target. Returns false if the device serves several nodes and no
+ * parameter selects the target. */
 static bool put_fence_params(const struct fence_device *f, const char *target, struct params *param)
 {
     bool told = (f->nodes & (f->nodes - 1)) == 0;
@@ -76,7 +77,7 @@ int fencing_run(struct jobs *js, struct run *r, const char *action)
         return RC_NOT_FOUND;
     }
     if (fence_is_message(f->agent)) {
-        return RC_USAGE; /* N5: at any feature level */
+        return RC_USAGE; /* never trusted, at any feature level (N5) */
     }
     target = r->purpose == RUN_OWN_KEY ? js->base->cfg.self : r->job.to;
     if (!put_fence_params(f, replica_node_name(js->replica, target), &param) &&
@@ -128,10 +129,9 @@ void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_resul
     fencing_failed(js, r, why);
 }
 
-/* N1: the loss for which it was begun is over: the node is back, or known to be down and about to be
- * repaired. Its agent may reach a BMC that was dead until now, and would switch off a host that has just
- * come. N2: or this daemon ends, and may not say that nothing runs here while one is at work: others go on.
- */
+/* Once the loss is resolved, the node is back or about to be repaired. The agent might still reach a BMC
+ * that was unreachable, and power off a host that has just returned (N1). A stopping daemon cannot
+ * announce that it is idle while an agent runs, so it leaves the fencing to other nodes (N2). */
 void fencing_cancel(struct jobs *js, struct run *r)
 {
     const struct node *to = state_node(js->replica->st, r->job.to);
@@ -147,8 +147,8 @@ void fencing_cancel(struct jobs *js, struct run *r)
 }
 
 /*
- * A fence agent's status 2 is "off"; but a shell ends with 2 for a script that is broken, and Python for one
- * that it cannot open. So the agent has to say it as well, as those of fence-agents do ("Status: OFF").
+ * Exit status 2 means "off", but a shell also exits with 2 for a broken script, and Python for a missing
+ * one. The output must therefore confirm it, as standard fence agents do ("Status: OFF").
  */
 bool fencing_says_off(const struct run_result *res)
 {
@@ -181,9 +181,9 @@ void fencing_failed(struct jobs *js, struct run *r, const char *why)
 }
 
 /*
- * S3: r->device says that the node is off. Others of its level may give it power too (two supplies on two
- * PDUs): they are switched off one after the other. By then somebody may have switched on an earlier one, so
- * in the end all but the last are asked once more.
+ * Continues after r->device has reported OFF. Other devices of its level may also power the node (two
+ * supplies on two PDUs), so each cuts the power in turn. An earlier one may have been powered on again
+ * meanwhile, so all but the last are then queried once more (S3).
  */
 static void next_device(struct jobs *js, struct run *r)
 {
@@ -203,9 +203,10 @@ static void next_device(struct jobs *js, struct run *r)
         return;
     }
     if (!r->status_only && (job == NULL || job->orphan || !js->presence->quorate)) {
+        /* Like a job, a further power-off may start only in contact with the cluster (C2). */
         fencing_failed(js, r,
                        "the remaining fence devices were not tried: either fencing timed out, or the node "
-                       "that was doing the fencing lost contact with the cluster"); /* C2 */
+                       "that was doing the fencing lost contact with the cluster");
         return;
     }
     if (next != NULL) {
@@ -221,15 +222,16 @@ static void next_device(struct jobs *js, struct run *r)
 }
 
 /*
- * N5: `off` has failed, and the status is OFF. Either the device was only slow, and a second `off` succeeds
- * because the host is already off. Or the device no longer knows the plug (fence_virt), and it fails again.
+ * Repeats `off` once if it failed although the status is OFF (N5). If the device was only slow, the second
+ * `off` succeeds. If the device no longer knows the plug (fence_virt), it fails again.
  */
 static void repeat_off(struct jobs *js, struct run *r)
 {
     const struct job *job = state_job(js->replica->st, r->job.id);
     char why[TEXT_SIZE];
 
-    if (!r->off_repeated && job != NULL && !job->orphan && js->presence->quorate) { /* C2 */
+    if (!r->off_repeated && job != NULL && !job->orphan &&
+        js->presence->quorate) { /* as for starting a job (C2) */
         r->off_repeated = true;
         r->purpose = RUN_OFF;
         if (fencing_run(js, r, "off") == 0) {

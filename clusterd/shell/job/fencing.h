@@ -1,26 +1,28 @@
 /*
- * fencing.h - a job that switches a node off, or asks whether its power is off. Only the status of its
- * devices proves that (S3).
+ * fencing.h - runs the jobs that power a node off or query its power state. Only the devices' status
+ * reports prove that a node is off (S3).
  */
 #ifndef CLUSTERD_SHELL_FENCING_H
 #define CLUSTERD_SHELL_FENCING_H
 
 #include "shell/job/job.h"
 
-/* By r->device: "off" or "status". 0, or why it could not be started (job_why_not_started()). */
+/* Runs the fence agent of r->device with the action "off" or "status". Returns 0, or an error code for
+ * job_why_not_started(). */
 int fencing_run(struct jobs *js, struct run *r, const char *action);
 /*
- * Switches off. D7: one that takes the right to write away is asked first whether it knows this node's key.
- * Disks that lost all keys, say in a power cut, call everybody "off" and let everybody write.
+ * Starts fencing with r->device. A disk fencing device is first asked whether this node's own key is
+ * registered (D7). Disks that lost all keys, for example in a power failure, report every node as "off"
+ * but let all nodes write.
  */
 int fencing_off(struct jobs *js, struct run *r);
 void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_result *res);
-/* Ends it when the loss is over for which it was begun, or this daemon leaves. */
+/* Cancels the run if its node loss is resolved, or this daemon is shutting down. */
 void fencing_cancel(struct jobs *js, struct run *r);
-/* The status says that the node is off. */
+/* Returns true if a status query reported that the node is off. */
 bool fencing_says_off(const struct run_result *res);
 const char *fencing_why_unread(const struct run_result *res);
-/* It has not switched the node off. */
+/* Finishes the fence job as failed. */
 void fencing_failed(struct jobs *js, struct run *r, const char *why);
 void fencing_status_done(struct jobs *js, struct run *r, const struct run_result *res);
 

@@ -10,11 +10,11 @@ bool job_is_launch(enum job_kind k)
     return job_row(k)->needs == NEEDS_NOWHERE;
 }
 
-/* C1: a launch needs that the VM exists nowhere. One that has begun nothing leaves it so, and gives the claim
- * back that was entered for it: the VM is tried elsewhere. */
+/* A launch requires that the VM exists nowhere. If it did nothing, reporting the VM as absent releases its
+ * claim, so that another node can be tried (C1). */
 enum obs_state job_untouched(const struct job *j)
 {
-    /* C6: what has read its memory there may stand there still. */
+    /* A QEMU that preloaded the VM's memory may still exist (C6). */
     return job_is_launch(j->kind) && (j->flags & EVF_WARM) == 0 ? OBS_ABSENT : OBS_UNKNOWN;
 }
 
@@ -28,8 +28,8 @@ const char *job_why_not_started(int rc)
                               : rc_key(rc);
 }
 
-/* C4: what the VM has left in this host's page cache is written out first. False: there is nothing of that.
- */
+/* Starts flushing the VM's writes from this host's page cache before the result is reported (C4). Returns
+ * false if no flush was started. */
 static bool sync_first(struct jobs *js, struct run *r, uint64_t num, const char *reason)
 {
     const struct vm *vm =
@@ -49,14 +49,14 @@ void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs
 {
     struct event *e = &r->result;
 
-    /* D8: a QEMU that has sent its memory elsewhere has no write in flight. */
+    /* A QEMU that has migrated away has no writes in flight (D8). */
     bool moved = r->job.kind == JOB_MIGRATE && num == 0;
 
     if (obs == OBS_ABSENT && r->purpose != RUN_LAST_SYNC && !moved) {
         if (sync_first(js, r, num, reason)) {
             return;
         }
-        obs = r->purpose == RUN_LAST_SYNC ? OBS_UNKNOWN : obs; /* it could not be begun */
+        obs = r->purpose == RUN_LAST_SYNC ? OBS_UNKNOWN : obs; /* the flush could not be started */
     }
 
     base_log(js->base, LOG_L_INFO, "action %llu (%s '%s') finished on this node with result code %llu",
@@ -71,7 +71,7 @@ void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs
         base_put(js->base, e, "memory", "%s", r->job.kind == JOB_SAVE ? "saved" : "arrived");
     }
     if (r->told && (r->job.kind == JOB_MIRROR || r->job.kind == JOB_SETTLE ||
-                    (r->job.flags & EVF_FOLLOWS) != 0)) { /* D2 */
+                    (r->job.flags & EVF_FOLLOWS) != 0)) { /* report which disk files are in use (D2) */
         char hash[33];
 
         hash_hex(r->xml_hash, hash);

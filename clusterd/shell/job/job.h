@@ -1,4 +1,7 @@
-/* job.h - a job of the state's that runs here, and its end: a fact, repeated until it is committed (A1). */
+/*
+ * job.h - what the job modules share, and how a job finishes: its result is proposed until it is committed
+ * (A1).
+ */
 #ifndef CLUSTERD_SHELL_JOB_H
 #define CLUSTERD_SHELL_JOB_H
 
@@ -7,10 +10,10 @@
 #include "shell/vm/places.h"
 #include "shell/host/volumes.h"
 
-#define CODE_TIMED_OUT   124 /* as timeout(1) has them */
+#define CODE_TIMED_OUT   124 /* exit codes as in timeout(1) */
 #define CODE_NOT_STARTED 127
 
-/* What the modules of jobs work with. */
+/* The modules that the job code uses. */
 struct jobs {
     struct base *base;
     struct replica *replica;
@@ -25,13 +28,15 @@ struct jobs {
     struct progress *progress;
 };
 
-/* C1: it needs the VM to exist nowhere, and brings it into being. */
+/* Returns true if the job creates a VM that must not exist on any node yet, as a start or restore does
+ * (C1). */
 bool job_is_launch(enum job_kind k);
-/* What is there of its VM when it has begun nothing. */
+/* Returns the VM state to report for a job that did nothing. */
 enum obs_state job_untouched(const struct job *j);
-/* For people: rc is what kept its program from being started. */
+/* Describes the error rc that kept a job's program from starting. */
 const char *job_why_not_started(int rc);
-/* Its result; num: the action's code, obs: what is there of the VM. Ends r. */
+/* Proposes the job's result and frees r. `num` is the action's exit code, and `obs` the VM's observed
+ * state. */
 void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs, const char *reason);
 
 #endif

@@ -19,7 +19,7 @@
 #define CANARY_UUID "c1a57e4d-ca4a-4400-8000-000000000001"
 #define WAYS_SIZE   (NETWORKS_KEPT * (NAME_SIZE + SUBNET_ADDRESS + 16))
 
-/* A call of VirtualMachine that is being prepared. */
+/* A call of the VirtualMachine agent that is being prepared. */
 struct vm_call {
     struct jobs *js;
     const struct state *st;
@@ -36,7 +36,7 @@ static bool has_flag(const struct vm_call *c, uint32_t flag)
 
 /* ---- cluster options ---- */
 
-/* offset: of the option in struct options. */
+/* Passes a cluster option to the agent. `offset` is its position in struct options. */
 static void put_option(struct vm_call *c, const char *name, size_t offset)
 {
     char text[OPTION_TEXT_SIZE];
@@ -63,7 +63,8 @@ static void put_options(struct vm_call *c)
 
 /* ---- start, stop, save, restore ---- */
 
-/* D1: what the VM takes from this host must still be the same. */
+/* Passes the checksum of the VM's host-local files, so that the agent can check that they are unchanged
+ * (D1). */
 static void put_files(struct vm_call *c)
 {
     if (c->st->level >= event_level(EV_VM_HOST)) {
@@ -72,14 +73,17 @@ static void put_files(struct vm_call *c)
     }
 }
 
-/* C7: its locks on the VM's disks say nothing any more. A node that has left in order may be on. */
+/* Returns true if the node's locks on the VM's disks are stale (C7). A node that left cleanly may still be
+ * powered on. */
 static bool is_off(const struct state *s, const struct vm *vm, const struct node *n)
 {
-    return n->state == NODE_OFFLINE ? n->fenced || n->error[0] != '\0'
-                                    : n->state == NODE_UNCLEAN && vm_is_cut_off(s, vm, n->id); /* D7 */
+    return n->state == NODE_OFFLINE
+               ? n->fenced || n->error[0] != '\0'
+               : n->state == NODE_UNCLEAN && vm_is_cut_off(s, vm, n->id); /* disk fencing (D7) */
 }
 
-/* A file server may keep a lost host's locks for a while. */
+/* Lists the nodes whose locks the agent may ignore, because a file server can keep a lost host's locks for
+ * a while. */
 static void put_nodes_off(struct vm_call *c)
 {
     char names[NODES_MAX * NAME_SIZE] = "";
@@ -109,7 +113,7 @@ static void put_start(struct vm_call *c)
     }
     put_nodes_off(c);
     if (c->vm->saved.path[0] != '\0') {
-        params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* spent once it runs */
+        params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* obsolete once the VM runs */
     }
 }
 
@@ -120,7 +124,8 @@ static void put_stop(struct vm_call *c)
     }
 }
 
-/* H1: it goes to another site with its memory. What it has written last has to be there before it ends. */
+/* If the VM moves to another site with its memory, its last writes must arrive there before its QEMU exits
+ * (H1). */
 static void put_last_cycle(struct vm_call *c)
 {
     if (vm_goes_to_site(c->vm)) {
@@ -138,8 +143,8 @@ static void put_save(struct vm_call *c)
     put_last_cycle(c);
 }
 
-/* S7: of the save that is to be restored. Nobody may have said whether it was one: then it entered the claim
- * here. */
+/* Returns the tag of the saved state to restore (S7). If the save's result never arrived, the tag is the
+ * index of this node's claim, which the save job created. */
 static uint64_t saved_tag(const struct jobs *js, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, js->base->cfg.self);
@@ -159,12 +164,12 @@ static void put_resume(struct vm_call *c)
 {
     const struct op *o = state_op(c->st, c->r->job.op);
 
-    c->spec.urgent = true; /* a guest stands still until it is resumed */
+    c->spec.urgent = true; /* the guest is paused until this job runs */
     if (o != NULL && o->kind == OP_STORAGE) {
         params_put(&c->param, VM_PARAM(disks_moved), "1");
     }
     if (c->vm->saved.consumed) {
-        params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* spent once it runs */
+        params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path); /* obsolete once the VM runs */
         if (has_flag(c, EVF_PAUSED)) {
             params_put(&c->param, VM_PARAM(stay_paused), "1");
         }
@@ -173,7 +178,7 @@ static void put_resume(struct vm_call *c)
 
 /* ---- live migration ---- */
 
-/* The operator's own way to the target, or else all that is known of it. */
+/* Passes the configured migration_uri, or else the target's corosync addresses. */
 static void put_way(struct vm_call *c)
 {
     const struct node *n = state_node(c->st, c->r->job.to);
@@ -186,7 +191,7 @@ static void put_way(struct vm_call *c)
     }
 }
 
-/* For one move an operator may say it; else it is the cluster's option. */
+/* Passes the method that an operator chose for this migration, or else the cluster's option. */
 static void put_method(struct vm_call *c)
 {
     const struct op *o = state_op(c->st, c->r->job.op);
@@ -198,10 +203,11 @@ static void put_method(struct vm_call *c)
     }
 }
 
-/* By which networks the memory of a migration's VM may go, and how fast. False: its agent knows that. */
+/* Lists the networks that the migration may use, with their bandwidth shares. Returns false if the list is
+ * empty or the agent already has it. */
 static bool list_ways(const struct state *st, struct run *r, char out[WAYS_SIZE])
 {
-    const struct job *current = state_job(st, r->job.id); /* its network can change */
+    const struct job *current = state_job(st, r->job.id); /* the job's network can change */
     struct hash now;
 
     network_list_ways(st, current != NULL ? current : &r->job, out, WAYS_SIZE);
@@ -240,7 +246,7 @@ void jobs_share_networks(struct jobs *js)
     }
 }
 
-/* D13: the exclusive volumes that follow the VM. */
+/* Passes the exclusive volumes that move with the VM (D13). */
 static void put_volumes_along(struct vm_call *c)
 {
     CLEANUP(buf_fini) struct buf volumes = BUF_INIT;
@@ -287,9 +293,9 @@ static void put_migrate(struct vm_call *c)
     }
     if (vm_storage_is_shared(c->st, c->vm, j->node, j->to) || !has_flag(c, EVF_PAUSED) ||
         has_flag(c, EVF_LOSS | EVF_VOLUME)) {
-        /* libvirt recognises few file systems as shared. Both nodes have read the same nonce (D9);
-         * without one, proven image locks show it (C5). D8: otherwise the VM would start cold on the same
-         * disk. */
+        /* libvirt recognizes only a few file systems as shared, so its check is disabled. Both nodes have
+         * read the same nonce (D9), or verified image locks show that the storage is shared (C5). After a
+         * storage loss, the alternative is a cold start on the same disk (D8). */
         params_put(&c->param, VM_PARAM(migrate_unsafe), "1");
     }
     if (has_flag(c, EVF_VOLUME)) {
@@ -309,8 +315,8 @@ static void put_take_over(struct vm_call *c)
     params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->vm->op);
 }
 
-/* H1: what the agents need to know of the host that a VM goes to. Both may see a volume under its source's
- * name. */
+/* Passes the details of the external host that the VM moves to (H1). The volumes' sources are included,
+ * because that host may see a volume under its source path. */
 static void put_away(struct vm_call *c)
 {
     const struct vm_away *w = c->vm->away;
@@ -344,7 +350,7 @@ static void put_away(struct vm_call *c)
 
 /* ---- disks ---- */
 
-/* What the agent needs to reach the block devices and network disks of the VM's storage migration. */
+/* Passes what the agent needs to access the block devices and network disks of the VM's storage migration. */
 static void put_targets(struct vm_call *c)
 {
     char secrets[EVENT_VALUE_MAX], checked[TARGETS_MAX * 22];
@@ -375,7 +381,7 @@ static void put_targets(struct vm_call *c)
 static void put_delete(struct vm_call *c)
 {
     put_targets(c);
-    if (c->vm->abroad == ABROAD_GONE) { /* H1: committed; D3: its disks go, too */
+    if (c->vm->abroad == ABROAD_GONE) { /* handed over (H1), so delete its disks too (D3) */
         params_put(&c->param, VM_PARAM(gone), "1");
     }
 }
@@ -390,7 +396,8 @@ static void put_copy(struct vm_call *c)
     }
 }
 
-/* The files that the job moves or deletes, a path a line. False: it is about none. */
+/* Lists the files that the job moves or deletes, one path per line. Returns false if the job has no such
+ * files. */
 static bool list_paths(const struct state *st, const struct run *r, const struct vm *vm, struct buf *b)
 {
     if (vm->copy == NULL ||
@@ -415,7 +422,8 @@ static void put_user(void *ctx, const char *path, const char *user)
     buf_u8(ctx, '\n');
 }
 
-/* D3, D12: the disks and files that the job must not overwrite. False: the job copies nothing. */
+/* Lists the disks and files that the job must not overwrite (D3, D12). Returns false if the job copies
+ * nothing. */
 static bool list_disk_users(const struct state *st, const struct run *r, const struct vm *vm, struct buf *b)
 {
     bool copies = r->job.kind == JOB_MAKE_DISKS || r->job.kind == JOB_MIRROR || r->job.kind == JOB_COPY;
@@ -428,7 +436,8 @@ static bool list_disk_users(const struct state *st, const struct run *r, const s
     return true;
 }
 
-/* D10, D11: what the agent checks before a start or a stop. False: the job has nothing to do with that. */
+/* Lists the images that the agent checks before a start or stop (D10, D11). Returns false if no check
+ * applies. */
 static bool list_images(const struct jobs *js, const struct run *r, const struct vm *vm, struct buf *b,
                         struct params *param)
 {
@@ -534,7 +543,7 @@ int job_run_receive(struct jobs *js, struct run *r, const struct vm *vm)
     return run_vm_agent(js->runs, r, vm, "receive", r->job.timeout_ms, &param);
 }
 
-/* The canary VM takes the same route as a real one. */
+/* The canary VM migrates over the same route as a real VM. */
 int job_run_canary(struct jobs *js, struct run *r)
 {
     struct vm_call c = {.js = js, .st = js->replica->st, .r = r};
@@ -560,7 +569,7 @@ int job_run_volume(struct jobs *js, struct run *r)
     }
     params_put(&param, VOLUME_PARAM(source), "%s", v->source);
     if (r->job.kind == JOB_VOLUME_START && v->size_bytes != 0) {
-        params_put(&param, VOLUME_PARAM(known), "1"); /* some node has written to it before */
+        params_put(&param, VOLUME_PARAM(known), "1"); /* a node has written to the volume before */
     }
     volume_checks_put(js->volumes->checks, v, &r->job, &param);
     if (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY) {

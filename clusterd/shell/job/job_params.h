@@ -1,7 +1,8 @@
 /*
  * job_params.h - the parameters that each kind of job passes to its agent.
  *
- * The job_run_*() functions start the agent for r->job. They return 0, or why it was not started.
+ * The job_run_*() functions start the agent for r->job. They return 0, or an error code for
+ * job_why_not_started().
  */
 #ifndef CLUSTERD_SHELL_JOB_PARAMS_H
 #define CLUSTERD_SHELL_JOB_PARAMS_H
@@ -11,12 +12,12 @@
 int job_run_vm(struct jobs *js, struct run *r);
 int job_run_canary(struct jobs *js, struct run *r);
 int job_run_volume(struct jobs *js, struct run *r);
-/* What there is of the VM, by C3's own measure: the inventory sees an agent's leftovers too, which hold its
- * lock. */
+/* Determines the VM's state with the agent's inventory action (C3), which also detects leftover agents
+ * that hold the VM's lock. */
 int job_run_look(struct jobs *js, struct run *r, const struct vm *vm);
-/* Reads the memory of a VM here while r->job saves it on another node. */
+/* Preloads a VM's memory on this node while r->job saves it on another node. */
 int job_run_receive(struct jobs *js, struct run *r, const struct vm *vm);
-/* All migrations in a network share its limit: the agents whose share is another one now are told. */
+/* Notifies running migration agents when their share of a network's bandwidth limit changes. */
 void jobs_share_networks(struct jobs *js);
 
 #endif

@@ -20,7 +20,7 @@ static enum obs_state output_state(const struct run_result *res)
     return output_value(res->output, RESULT_state, value, sizeof value) ? obs_from_key(value) : OBS_UNKNOWN;
 }
 
-/* What the agent said of its work is worth more than its exit code to whoever looks for a reason later. */
+/* Logs the agent's output, which explains more than its exit code during later troubleshooting. */
 static void log_output(struct jobs *js, const struct run *r, const char *output)
 {
     const char *line;
@@ -28,7 +28,7 @@ static void log_output(struct jobs *js, const struct run *r, const char *output)
 
     for (unsigned n = 0; n < LOG_LINES_MAX && (line = output_line(&output, &len)) != NULL; n++) {
         if (!line_has_key(line, len, RESULT_progress) && !line_has_key(line, len, RESULT_xml) && len > 0) {
-            /* what it notes went another way than it should */
+            /* A "note" line reports something unexpected, so it is a warning. */
             base_log(js->base, line_has_key(line, len, RESULT_note) ? LOG_L_WARNING : LOG_L_INFO,
                      "job %llu output: %.*s", (unsigned long long)r->job.id,
                      (int)(len < LOG_LINE_MAX ? len : LOG_LINE_MAX), line);
@@ -37,9 +37,9 @@ static void log_output(struct jobs *js, const struct run *r, const char *output)
 }
 
 /*
- * S6, S7: a save's agent was killed, maybe with all its processes: libvirt goes on then, and would end the VM
- * with its memory in a file that has no name. So another agent sees to what was begun, and begins nothing
- * itself (C2). True: it is at work.
+ * Starts a second agent if a save's agent was killed (S6, S7). libvirt continues the save, and would stop
+ * the VM with its memory in a temporary file. The second agent only finishes or cancels that save, and
+ * starts no new one (C2). Returns true if it was started.
  */
 static bool save_again(struct jobs *js, struct run *r, const struct run_result *res)
 {
@@ -88,7 +88,7 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
     if (res->started && !res->timed_out && res->code != 0 &&
         output_value(res->output, RESULT_begun, begun, sizeof begun) && strcmp(begun, "no") == 0) {
         obs = job_untouched(&r->job);
-        inventory_ask(js->inventory, true); /* does libvirt answer? */
+        inventory_ask(js->inventory, true); /* check whether libvirt responds */
     }
     if (vm != NULL && r->code != 0 &&
         (job_is_launch(r->job.kind) || r->job.kind == JOB_RESUME ||
@@ -99,10 +99,11 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
         places_doubt(js->places, vm);
     }
     if (vm != NULL && obs == OBS_UNKNOWN && job_run_look(js, r, vm) == 0) {
-        return; /* what became of it? */
+        return; /* the job finishes after the state check */
     }
     if (r->job.kind == JOB_FENCE) {
-        /* Only its status proves it (S3). It is also read after an `off` that failed: see repeat_off(). */
+        /* Only a status query proves that the node is off (S3). It also follows a failed `off`; see
+         * repeat_off(). */
         r->purpose = RUN_STATUS;
         if (fencing_run(js, r, "status") == 0) {
             return;
@@ -112,8 +113,8 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
     job_finish(js, r, (uint64_t)(int64_t)r->code, obs, r->reason);
 }
 
-/* Its host knows of no end of the VM, which was never seen to run there: it was on its way, and has not come.
- */
+/* Returns true if an incoming VM never arrived: it was never seen running here, and the host knows no
+ * cause for its stop. */
 static bool never_came(const struct vm *vm, uint32_t self, const struct listed_vm *end)
 {
     const struct claim *c = vm != NULL ? vm_claim(vm, self) : NULL;
@@ -146,7 +147,7 @@ static void look_done(struct jobs *js, struct run *r, const struct run_result *r
     }
     if (r->job.kind == JOB_PROBE) {
         if (js->replica->st->level < 2 && vm != NULL && vm->changed > r->job.id) {
-            obs = OBS_UNKNOWN; /* C1: the other end has spoken since, and no state of this level minds that */
+            obs = OBS_UNKNOWN; /* the result may be stale, which level 1 does not detect (C1) */
         }
         r->code = obs == OBS_UNKNOWN ? 1 : 0;
         snprintf(r->reason, sizeof r->reason, "%s",
@@ -157,13 +158,13 @@ static void look_done(struct jobs *js, struct run *r, const struct run_result *r
 
 void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
-    if (r->cancelled && r->job.kind == JOB_FENCE) { /* nothing more of it is begun */
+    if (r->cancelled && r->job.kind == JOB_FENCE) { /* no further fencing step is started */
         fencing_failed(js, r,
                        js->base->leaving ? "clusterd is stopping on the node that was to perform this action"
                                          : "fencing was cancelled because it is no longer needed: the node "
                                            "has rejoined or is known to be down");
     } else if (js->base->leaving && job_is_of_rolling(r->job.kind) && (r->cancelled || res->code != 0)) {
-        run_free(js->runs, r); /* the next daemon repeats it; an installation continues meanwhile */
+        run_free(js->runs, r); /* the next daemon repeats the job; an installation continues */
     } else if (r->job.kind == JOB_ALERT) {
         alerting_done(js, r, res);
     } else if (r->purpose == RUN_LAST_SYNC) {

@@ -12,7 +12,8 @@
 
 /* ---- starting ---- */
 
-/* N7: the program `host` powers this host off, or wakes the one whose address is the job's subject. */
+/* Runs the `host` program to power this host off, or to wake the host whose address is the job's subject
+ * (N7). */
 static int run_host_action(struct jobs *js, struct run *r)
 {
     struct run_spec spec = {.agent = "host",
@@ -24,7 +25,7 @@ static int run_host_action(struct jobs *js, struct run *r)
     return run_program(js->runs, r, &spec, &none);
 }
 
-/* N8. The request is described in agents/host/update.h. */
+/* Runs one step of a rolling update (N8). The request is described in agents/host/update.h. */
 static int run_update_step(struct jobs *js, struct run *r)
 {
     const struct state *s = js->replica->st;
@@ -78,18 +79,18 @@ static void start_job(struct jobs *js, const struct job *job)
     r->clears_up = o != NULL && o->cancel;
     base_log(js->base, LOG_L_INFO, "started job %llu (%s '%s') on this node as one step of an operation",
              (unsigned long long)job->id, job_row(job->kind)->word, job->subject);
-    /* Where libvirt hangs, so would the agent. */
+    /* The agent would hang too if libvirt is not responding. */
     if (job_is_launch(job->kind) && js->inventory->failed) {
         job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), "libvirt is not responding");
         return;
     }
     rc = start_agent(js, r);
-    if (rc != 0) { /* nothing has been done; what is there is as unknown as before */
+    if (rc != 0) { /* nothing was done, so the VM's state is unchanged */
         job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), job_why_not_started(rc));
     }
 }
 
-/* It is never begun; whoever waits for its end is told. */
+/* Reports the job as failed without starting it. */
 static void refuse_job(struct jobs *js, const struct job *job, const char *why)
 {
     struct run *r = run_new(js->runs, RUN_JOB);
@@ -101,8 +102,8 @@ static void refuse_job(struct jobs *js, const struct job *job, const char *why)
 }
 
 /*
- * C1: the VM is being saved elsewhere, and its claim here was entered for this: its memory is read here
- * meanwhile. Nobody waits for the end; whoever restores it looks at what there is.
+ * Preloads a VM's memory while another node saves it, if the save job created a claim here (C1). No job
+ * waits for the preload; the restore job checks what was loaded.
  */
 static void start_receiving(struct jobs *js, const struct job *j)
 {
@@ -138,16 +139,16 @@ void jobs_start(struct jobs *js)
             j->session != js->base->cfg.session) {
             continue;
         }
-        if (j->orphan) { /* N1: no fence for a loss that was before this one */
+        if (j->orphan) { /* do not fence for an earlier loss (N1) */
             refuse_job(js, j,
                        "the action was not started because the node that was to run it had lost contact with "
                        "the cluster");
         } else if (!js->base->leaving) {
             start_job(js, j);
         } else if (job_is_of_rolling(j->kind)) {
-            continue; /* it is repeated for the next daemon */
+            continue; /* the job is repeated for the next daemon */
         } else if (job_row(j->kind)->subject != OF_VM || job_is_launch(j->kind)) {
-            /* N2: it would keep it from being "empty, leaving" */
+            /* A pending job would keep this node from leaving cleanly (N2). */
             refuse_job(js, j, "clusterd is stopping on the node that was to perform this action");
         }
     }
@@ -155,10 +156,11 @@ void jobs_start(struct jobs *js)
         js->replica->applied > js->replica->job_mark ? js->replica->applied : js->replica->job_mark;
 }
 
-/* ---- ending ---- */
+/* ---- cancelling ---- */
 
-/* S6, S7: its node was lost for a while, and with its job the result counts no more: what it saves would be
- * thrown away, and what arrives paused taken for a half. Ended now, the VM goes on. True: so it is. */
+/* Cancels a run whose job is no longer in the state, for example because this node was lost for a while.
+ * Its result would be ignored: a saved state would be discarded, and a paused arrival treated as
+ * incomplete. After the cancellation, the VM keeps running here (S6, S7). Returns true if the job is gone. */
 static bool cancel_unawaited(struct jobs *js, struct run *r)
 {
     if (!replica_is_current(js->replica) || state_job(js->replica->st, r->job.id) != NULL) {
@@ -173,7 +175,8 @@ static bool cancel_unawaited(struct jobs *js, struct run *r)
     return true;
 }
 
-/* Its save has ended, and not well. S7: one whose node is lost for a moment may have. */
+/* Cancels a preload whose save has failed, or which is no longer needed. While the source's state is
+ * unknown, the save may still have succeeded (S7). */
 static void cancel_receiving(struct jobs *js, struct run *r)
 {
     const struct vm *vm = state_vm(js->replica->st, r->job.subject);
@@ -187,7 +190,8 @@ static void cancel_receiving(struct jobs *js, struct run *r)
     }
 }
 
-/* D9: a copy can take hours, and the node's other VMs on the volume would stay paused for that long. */
+/* Cancels a disk copy that delays the remount of a failed volume (D9). The copy could take hours, and the
+ * node's other VMs on the volume would stay paused for that long. */
 static bool cancel_for_mount(struct jobs *js, struct run *r)
 {
     const struct volume *v = copy_delays_mount(js->replica->st, &r->job);
@@ -201,8 +205,8 @@ static bool cancel_for_mount(struct jobs *js, struct run *r)
     return v != NULL;
 }
 
-/* A migration towards a node that is gone, or that an operator cancels, would wait for its time-out; ended
- * now, the VM goes on at its source (S6). What became of it is looked at afterwards, as ever. */
+/* A migration to a lost node, or a cancelled one, would otherwise run until its timeout. Cancelling it
+ * lets the VM continue on the source (S6). The VM's state is checked afterwards as usual. */
 void jobs_cancel(struct jobs *js)
 {
     for (struct run *r = js->runs->first; r != NULL; r = r->next) {
@@ -228,7 +232,7 @@ void jobs_cancel(struct jobs *js)
         }
         if (r->purpose == RUN_JOB && js->base->leaving && !r->cancelled &&
             (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY || job_is_of_rolling(r->job.kind))) {
-            run_cancel(js->runs, r); /* N2: it must not keep the node from leaving in order */
+            run_cancel(js->runs, r); /* the job must not delay a clean shutdown (N2) */
             continue;
         }
         if (r->job.kind == JOB_ALERT) {
@@ -238,7 +242,8 @@ void jobs_cancel(struct jobs *js)
         if (r->purpose != RUN_JOB || r->cancelled || cancel_for_mount(js, r)) {
             continue;
         }
-        if (vm != NULL && vm_storage_differs(js->replica->st, vm, to->id)) { /* D9 */
+        if (vm != NULL &&
+            vm_storage_differs(js->replica->st, vm, to->id)) { /* the target sees different storage (D9) */
             base_log(js->base, LOG_L_NOTICE,
                      "aborting action %s '%s': node '%s' and the other nodes use different storage for the "
                      "VM's volume",

@@ -1,6 +1,6 @@
 /*
- * jobs.h - jobs in the state that name this node and this session are started, once, under C2's conditions;
- * what cannot come to anything any more is ended.
+ * jobs.h - starts each job that is assigned to this node and session, at most once (C2), and cancels jobs
+ * that can no longer succeed.
  */
 #ifndef CLUSTERD_SHELL_JOBS_H
 #define CLUSTERD_SHELL_JOBS_H
@@ -8,7 +8,7 @@
 #include "shell/job/job.h"
 
 void jobs_start(struct jobs *js);
-/* Ends migrations, and what else nobody waits for. */
+/* Cancels running jobs that cannot succeed or are no longer needed, such as a migration to a lost node. */
 void jobs_cancel(struct jobs *js);
 
 #endif
