@@ -1,4 +1,7 @@
-/* agent_output.h - what an agent prints: lines, some of them `key: value` (common/agent_protocol.h). */
+/*
+ * agent_output.h - parses an agent's output, in which results are `key: value` lines
+ * (common/agent_protocol.h).
+ */
 #ifndef CLUSTERD_SHELL_AGENT_OUTPUT_H
 #define CLUSTERD_SHELL_AGENT_OUTPUT_H
 
@@ -8,16 +11,18 @@
 #include "common/agent_protocol.h"
 #include "core/event.h"
 
-/* The next line, its length in *len; NULL at the end. *at begins as the output. */
+/* Returns the next line and stores its length in *len, or returns NULL at the end. *at must start as the
+ * whole output. */
 const char *output_line(const char **at, size_t *len);
-/* The line begins with `key:`. */
+/* Returns true if the line begins with `key:`. */
 bool line_has_key(const char *line, size_t len, enum agent_result key);
-/* The value of a line `key: value`, whose length replaces *len; NULL: the line has another key. */
+/* Returns the value of a `key: value` line and updates *len to its length. Returns NULL if the line has
+ * another key. */
 const char *line_value(const char *line, size_t *len, enum agent_result key);
-/* The value of the last line `key: value`, copied; false when there is none that fits. */
+/* Copies the value of the last `key: value` line that fits into `out`. Returns false if there is none. */
 bool output_value(const char *output, enum agent_result key, char *out, size_t size);
 
-/* These add results that have that route to e. They return 0 or the error of event_put(). */
+/* These add the results with the given route to the event e. They return 0 or the error of event_put(). */
 int output_copy(const char *output, enum result_route route, unsigned level, struct event *e);
 int line_copy(const char *line, size_t len, enum result_route route, struct event *e);
 

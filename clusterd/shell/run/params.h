@@ -9,8 +9,8 @@
 struct params {
     struct kv *kv; /* owned */
     unsigned n;
-    /* Out of memory: one is missing, and the program must not run. Without `migrate_paused`, for example, the
-     * agent would resume the VM (C5). */
+    /* Set if a parameter was lost because memory ran out. The program must then not run: without
+     * `migrate_paused`, for example, the agent would resume the VM (C5). */
     bool failed;
 };
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_MAX (1024 * 1024) /* a runner's output is far shorter */
+#define ANSWER_MAX (1024 * 1024) /* far more than the runner's output limit */
 
 struct question {
     struct question *next;
@@ -12,16 +12,16 @@ struct question {
     uint32_t node;
     bool heard;
     uint64_t until_ms;
-    struct buf answer; /* what has come of it */
+    struct buf answer; /* the reply received so far */
 };
 
 struct errand {
     struct errand *next;
-    uint64_t id; /* the asker's */
+    uint64_t id; /* chosen by the requesting node */
     uint32_t from;
-    uint64_t run;      /* 0: it has ended, … */
-    struct buf answer; /* … and this is what it has printed, … */
-    size_t sent;       /* … of which so much is on its way */
+    uint64_t run;      /* the run's ID; 0 after the program has exited */
+    struct buf answer; /* the program's output */
+    size_t sent;       /* bytes of the output sent so far */
     uint64_t until_ms;
 };
 
@@ -59,7 +59,7 @@ void remote_fini(struct remote *rm)
     }
 }
 
-/* ---- the node that asks ---- */
+/* ---- the requesting node ---- */
 
 static void answer(struct remote *rm, uint64_t request, const struct err *err)
 {
@@ -74,7 +74,7 @@ static void fail(struct remote *rm, struct question *q, const struct err *err)
     answer(rm, request, err);
 }
 
-/* What can be said at once. */
+/* Checks for errors that are known without contacting the node. */
 static int refuse(const struct remote *rm, uint32_t node, const char *text, struct err *err)
 {
     if ((rm->presence->group & NODE_BIT(node)) == 0) {
@@ -97,7 +97,7 @@ void remote_ask(struct remote *rm, uint64_t request, uint32_t node, const char *
         answer(rm, request, &err);
         return;
     }
-    while (rm->last_id == 0) { /* what a daemon before this one has asked is answered to nobody */
+    while (rm->last_id == 0) { /* random start, so that replies to an earlier daemon match nothing */
         rm->last_id = rm->base->p.clock.random(rm->base->p.clock.ctx);
     }
     timeout_ms = timeout_ms < REMOTE_MAX_MS ? timeout_ms : REMOTE_MAX_MS;
@@ -152,8 +152,8 @@ static void take_part(struct remote *rm, struct question *q, const uint8_t *part
     }
 }
 
-/* This node's own words come round to it, too: then the next piece may follow, so that an answer never fills
- * the ring. */
+/* Sends the next piece of a reply once the previous piece has been delivered back to this node, so that a
+ * reply never floods the ring. */
 static void go_on(struct remote *rm, uint32_t to, uint64_t id);
 
 bool remote_told(struct remote *rm, uint32_t from, struct rd *r)
@@ -161,7 +161,7 @@ bool remote_told(struct remote *rm, uint32_t from, struct rd *r)
     uint32_t to = rd_u32(r);
     uint64_t id = rd_u64(r);
     uint8_t word = rd_u8(r);
-    uint32_t n = rd_u32(r); /* REMOTE_HEARD: the time that the program has; REMOTE_PART: bytes of all */
+    uint32_t n = rd_u32(r); /* REMOTE_HEARD: the program's timeout; REMOTE_PART: total bytes */
     size_t len;
     const uint8_t *data = rd_blob(r, &len);
     struct err err = ERR_INIT;
@@ -186,7 +186,7 @@ bool remote_told(struct remote *rm, uint32_t from, struct rd *r)
     return true;
 }
 
-/* ---- the node that is asked ---- */
+/* ---- the serving node ---- */
 
 static void tell(struct remote *rm, uint32_t to, uint64_t id, enum remote_word word, size_t n,
                  const void *data, size_t len)
@@ -200,7 +200,7 @@ static void tell(struct remote *rm, uint32_t to, uint64_t id, enum remote_word w
     buf_u8(&b, (uint8_t)word);
     buf_u32(&b, (uint32_t)n);
     buf_blob(&b, data, len);
-    if (!b.failed) { /* else its time runs out there */
+    if (!b.failed) { /* otherwise the requester times out */
         outbox_send(rm->outbox, b.data, b.len);
     }
     buf_fini(&b);
@@ -283,7 +283,7 @@ bool remote_asked(struct remote *rm, uint32_t from, struct rd *r)
         return false;
     }
     if (to != rm->base->cfg.self) {
-        /* another one's */
+        /* addressed to another node */
     } else if (strcmp(action, "inspect") != 0 && strcmp(action, "probe") != 0 &&
                strcmp(action, "life") != 0 && strcmp(action, "packages") != 0) {
         tell_failed(rm, from, id,
@@ -311,7 +311,8 @@ void remote_done(struct remote *rm, struct run *r, const struct run_result *res)
         return;
     }
     e->run = 0;
-    if (res->started && !res->timed_out && res->output[0] != '\0') { /* its errors are such an answer, too */
+    if (res->started && !res->timed_out &&
+        res->output[0] != '\0') { /* the output also carries the program's errors */
         buf_raw(&e->answer, res->output, strlen(res->output));
     }
     if (e->answer.len == 0 || e->answer.failed) {
@@ -324,7 +325,7 @@ void remote_done(struct remote *rm, struct run *r, const struct run_result *res)
     }
 }
 
-/* ---- time ---- */
+/* ---- timeouts ---- */
 
 static void give_up(struct remote *rm, struct question *q)
 {
@@ -349,7 +350,7 @@ static bool is_over(const struct remote *rm, const struct question *q)
 
 void remote_consider(struct remote *rm)
 {
-    if (rm->base->leaving) { /* N2: its end waits for all that runs */
+    if (rm->base->leaving) { /* the daemon's exit waits for all programs (N2) */
         runs_cancel(rm->runs, RUN_HOST);
     }
     for (struct question *q = rm->asked, *next; q != NULL; q = next) {

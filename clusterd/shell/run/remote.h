@@ -1,9 +1,9 @@
 /*
- * remote.h - a node has another one run the program `host` (agents/host/host.h), for a client that asks here.
+ * remote.h - runs the `host` program (agents/host/host.h) on another node, for a local client.
  *
- * The other one says at once that it has heard it, which an older clusterd does not, and hands back in pieces
- * what the program has printed. Nothing of it is kept or journalled, and it needs no quorum. Only what looks
- * at a host can be asked for.
+ * The other node acknowledges the request immediately (an older clusterd does not), and returns the
+ * program's output in pieces. Nothing is stored in the journal, so no quorum is needed. Only actions that
+ * inspect a host are allowed.
  */
 #ifndef CLUSTERD_SHELL_REMOTE_H
 #define CLUSTERD_SHELL_REMOTE_H
@@ -11,11 +11,11 @@
 #include "shell/base/presence.h"
 #include "shell/run/runs.h"
 
-#define REMOTE_HEARD_MS  5000             /* a clusterd that knows the message has answered by then */
-#define REMOTE_TRAVEL_MS 4000             /* beyond the program's own time */
-#define REMOTE_MAX_MS    (10 * 60 * 1000) /* a program gets no longer */
+#define REMOTE_HEARD_MS  5000             /* timeout for the acknowledgement */
+#define REMOTE_TRAVEL_MS 4000             /* time allowed for the reply, on top of the program's timeout */
+#define REMOTE_MAX_MS    (10 * 60 * 1000) /* upper limit of the program's timeout */
 #define REMOTE_PIECE     (16 * 1024)
-#define REMOTE_RUNS_MAX  16 /* programs at once for all that ask */
+#define REMOTE_RUNS_MAX  16 /* simultaneous programs on one node, for all requesters */
 
 enum remote_word { REMOTE_HEARD, REMOTE_PART, REMOTE_FAILED };
 
@@ -24,21 +24,22 @@ struct remote {
     struct presence *presence;
     struct outbox *outbox;
     struct runs *runs;
-    struct question *asked; /* owned: what clients here wait for */
-    struct errand *errands; /* owned: what runs here, or travels back */
-    uint64_t last_id;       /* of a question; 0: there was none yet */
+    struct question *asked; /* owned; requests from local clients that await a reply */
+    struct errand *errands; /* owned; requests that run here, or whose output is being sent */
+    uint64_t last_id;       /* the last request ID used; 0 before the first */
 };
 
 void remote_fini(struct remote *rm);
-/* text: the program's request, JSON, of at most EVENT_TEXT_MAX bytes. The answer comes by client_port.told;
- * or by .answer what was in the way, maybe at once. */
+/* Sends a request to a node. `text` is the program's JSON request, of at most EVENT_TEXT_MAX bytes. The
+ * reply arrives through client_port.told. An error arrives through client_port.answer, possibly before
+ * this call returns. */
 void remote_ask(struct remote *rm, uint64_t request, uint32_t node, const char *action, const char *text,
                 uint32_t timeout_ms);
-/* SHELL_ASK and SHELL_TELL; false: it makes no sense. */
+/* These handle SHELL_ASK and SHELL_TELL messages. They return false if the message is malformed. */
 bool remote_asked(struct remote *rm, uint32_t from, struct rd *r);
 bool remote_told(struct remote *rm, uint32_t from, struct rd *r);
 void remote_done(struct remote *rm, struct run *r, const struct run_result *res);
-/* Ends what takes too long. */
+/* Fails the requests that have timed out. */
 void remote_consider(struct remote *rm);
 uint64_t remote_next_ms(const struct remote *rm);
 

@@ -32,7 +32,7 @@ void run_free(struct runs *rs, struct run *r)
         }
     }
     if (r->uuid[0] != '\0' && rs->inventory) {
-        /* C3: it worked on the VM while the inventory looked; what that saw of it may be older. */
+        /* The run overlapped the inventory, which may show an older state for this VM (C3). */
         if (rs->touches < TOUCHED_MAX) {
             snprintf(rs->touched[rs->touches], sizeof rs->touched[0], "%s", r->uuid);
         }
@@ -145,7 +145,7 @@ void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_s
         params_put(param, VM_PARAM(host_cache), "1");
     }
     if (vm->shared != 0 || (vm->next != NULL && vm->next->shared != 0)) {
-        params_put(param, VM_PARAM(shared_disks), "1"); /* S8: core/guest/shared_disk.c */
+        params_put(param, VM_PARAM(shared_disks), "1"); /* see core/guest/shared_disk.c (S8) */
     }
     if (run_pending_edit(vm) != NULL) {
         spec->next_xml = vm->next->xml;
@@ -157,8 +157,8 @@ int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_
                 struct params *param)
 {
     spec->agent = "VirtualMachine";
-    /* S2: a kill waits for no agent that it is to overrule; the VM's lock keeps them apart, and it knows how
-     * to do without. */
+    /* A kill must not queue behind the agent that it overrides (S2). The VM's lock file keeps the two
+     * apart, and the kill can proceed without the lock. */
     spec->serial = r->force ? NULL : vm->uuid;
     spec->urgent = spec->urgent || r->force;
     spec->xml_uuid = vm->uuid;
@@ -166,7 +166,7 @@ int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_
     r->xml_hash = vm->xml_hash;
     snprintf(r->uuid, sizeof r->uuid, "%s", vm->uuid);
     params_put(param, VM_PARAM(uuid), "%s", vm->uuid);
-    run_whole(rs, r, vm, spec, param); /* for one that ends it: how it was when it ended */
+    run_whole(rs, r, vm, spec, param); /* an action that stops the VM reports its final definition */
     return run_agent(rs, r, spec, param);
 }
 
@@ -196,7 +196,7 @@ int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, con
 {
     struct run_spec spec = {.agent = "SharedVolume", .action = action, .timeout_ms = timeout_ms};
 
-    /* Starts wait for `verify`, so it must not queue behind a lock test. */
+    /* VM starts wait for `verify`, so it must not queue behind a lock test. */
     spec.serial = r->purpose == RUN_VERIFY ? NULL : v->path;
     params_put(param, VOLUME_PARAM(name), "%s", v->name);
     params_put(param, VOLUME_PARAM(path), "%s", v->path);

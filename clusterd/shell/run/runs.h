@@ -1,67 +1,70 @@
-/* runs.h - programs that run for the shell: agents, each for one purpose. */
+/*
+ * runs.h - starts and tracks the programs (agents) that the shell runs. Each run has a purpose, which
+ * selects the module that handles its result.
+ */
 #ifndef CLUSTERD_SHELL_RUNS_H
 #define CLUSTERD_SHELL_RUNS_H
 
 #include "shell/base/local_state.h"
 #include "shell/run/params.h"
 
-#define TOUCHED_MAX 32 /* more: the whole inventory says nothing certain */
+#define TOUCHED_MAX 32 /* with more, no VM in the inventory counts as certain */
 
 enum run_purpose {
-    RUN_JOB,          /* the action itself */
-    RUN_LOOK,         /* … and then a look at what became of the VM */
-    RUN_STATUS,       /* … or of the fenced node's power */
-    RUN_OFF,          /* … which another device gives it too */
-    RUN_ARBITER,      /* A11: a voter that is missing is switched off, without a quorum */
-    RUN_FENCE_PROBE,  /* N5: does a fence device report ON for a node that is up? */
-    RUN_OWN_KEY,      /* D7: do the disks that are to be cut off know this node's key? */
-    RUN_INVENTORY,    /* C3 */
-    RUN_SELF_STOP,    /* S2 */
-    RUN_RECEIVE,      /* C1: a VM comes here while it is being saved, and its claim with it */
-    RUN_ADOPT,        /* libvirt has a VM of the cluster's, and does not know whose it is */
-    RUN_FOLLOW,       /* is a VM as its definition says? */
-    RUN_IMAGES,       /* D10, D11: which image files does it have? */
-    RUN_FIRMWARE,     /* what this host has of a new VM's UEFI variables and TPM comes to its volume */
-    RUN_PLACES,       /* what does it take from this host? */
-    RUN_SYNC,         /* C4: are the last writes of a VM that has ended on its volumes? */
-    RUN_LAST_SYNC,    /* … before the result of its job is told */
-    RUN_VOLUME,       /* does a volume that is mounted still work? */
-    RUN_VERIFY,       /* D9: is it still the same storage as on the other nodes? */
-    RUN_SEEK,         /* has the storage come that a volume could not be started without? */
-    RUN_APP_CHECKS,   /* do the applications in guests answer? */
-    RUN_GUESTS,       /* do the guests of VMs answer? */
-    RUN_CERTIFICATES, /* are those of this host good? */
-    RUN_LIBVIRT,      /* N6: why does libvirtd not respond? It may be restarted */
-    RUN_PROCESSORS,   /* what can this host's QEMU offer, and what do VMs use? */
-    RUN_LOAD,         /* what do this host and its VMs use? */
-    RUN_HOST,         /* another node's client asks what this host is */
+    RUN_JOB,          /* a job's main action */
+    RUN_LOOK,         /* checks the VM's state after a job's action */
+    RUN_STATUS,       /* queries a fenced node's power state */
+    RUN_OFF,          /* powers a node off through a further fence device, or again */
+    RUN_ARBITER,      /* powers off an absent voter, without quorum (A11) */
+    RUN_FENCE_PROBE,  /* verifies that a fence device reports ON for a running node (N5) */
+    RUN_OWN_KEY,      /* checks that this node's key is registered before disk fencing (D7) */
+    RUN_INVENTORY,    /* lists this host's VMs (C3) */
+    RUN_SELF_STOP,    /* stops or pauses a VM after loss of quorum (S2) */
+    RUN_RECEIVE,      /* preloads a VM's memory while another node saves it (C1) */
+    RUN_ADOPT,        /* takes over a cluster VM that libvirt has without the cluster's mark */
+    RUN_FOLLOW,       /* compares a running VM with its definition */
+    RUN_IMAGES,       /* records a VM's image files (D10, D11) */
+    RUN_FIRMWARE,     /* copies a new VM's UEFI variables and TPM state to its volume */
+    RUN_PLACES,       /* checks a VM's host dependencies */
+    RUN_SYNC,         /* flushes a stopped VM's last writes to its volumes (C4) */
+    RUN_LAST_SYNC,    /* the same, before a job's result is reported */
+    RUN_VOLUME,       /* checks that a mounted volume still works */
+    RUN_VERIFY,       /* checks that a volume is the same storage as on other nodes (D9) */
+    RUN_SEEK,         /* polls for the missing storage of a volume */
+    RUN_APP_CHECKS,   /* runs the guests' application checks */
+    RUN_GUESTS,       /* checks that the guests respond */
+    RUN_CERTIFICATES, /* checks this host's certificates */
+    RUN_LIBVIRT,      /* diagnoses an unresponsive libvirtd, and may restart it (N6) */
+    RUN_PROCESSORS,   /* reads the CPU features that this host offers and that VMs use */
+    RUN_LOAD,         /* samples the load of this host and its VMs */
+    RUN_HOST,         /* inspects this host for a client on any node (remote.h) */
 };
 
-/* A program that runs for us. */
+/* A program that the shell has started. */
 struct run {
     struct run *next;
-    uint64_t id; /* of the runner */
+    uint64_t id; /* its ID in the runner */
     enum run_purpose purpose;
-    bool force;     /* RUN_SELF_STOP */
-    bool cancelled; /* its end was asked for */
-    bool clears_up; /* its operation had been cancelled when it began: it is what still has to be done */
-    struct job job; /* a copy: the state may forget it meanwhile */
-    char uuid[40];  /* of the VM that it is about; empty: none */
-    char device[NAME_SIZE]; /* the fence device that is at work: of one level, one after the other */
-    bool status_only;       /* fencing: the devices are queried, not switched */
+    bool force;             /* RUN_SELF_STOP: the VM is killed, not shut down */
+    bool cancelled;         /* run_cancel() was called */
+    bool clears_up;         /* started after its operation was cancelled, so it is a cleanup step */
+    struct job job;         /* a copy, because the state may drop the job meanwhile */
+    char uuid[40];          /* the VM that it works on; may be empty */
+    char device[NAME_SIZE]; /* the current fence device; those of one level run in turn */
+    bool status_only;       /* fencing: the devices are only queried */
     bool monitor_repeated;  /* RUN_VOLUME: the monitor has failed once, and runs a second time */
     bool save_taken_over;   /* JOB_SAVE: its agent was killed, and this is the second one */
-    bool off_repeated;      /* its `off` has failed, and runs a second time */
-    int code;               /* of the action, when the purpose is not RUN_JOB any more */
+    bool off_repeated;      /* fencing: `off` has failed once, and runs a second time */
+    int code;               /* the main action's exit code, kept while follow-up programs run */
     char reason[TEXT_SIZE];
     uint64_t created_ms;
-    uint64_t index;        /* what was applied when it began */
-    uint64_t rev;          /* RUN_FOLLOW: the inventory's word, … */
-    struct hash xml_hash;  /* … and the definition that it is compared with; once it was told: that */
-    bool told;             /* the agent has said which definition the VM has */
-    struct hash next_hash; /* of the VM's next definition, as it was given to the agent */
-    struct hash ways;      /* JOB_MIGRATE: the networks and its shares of them, as its agent knows them */
-    struct event result;   /* what the action printed: kv of the coming EV_JOB_RESULT */
+    uint64_t index;        /* the applied index when the run began */
+    uint64_t rev;          /* RUN_FOLLOW: the VM's revision in the inventory */
+    struct hash xml_hash;  /* the definition given to the agent, or the one it reported if `told` */
+    bool told;             /* the agent has reported which definition the VM has */
+    struct hash next_hash; /* hash of the VM's next definition, as given to the agent */
+    struct hash ways;      /* JOB_MIGRATE: hash of the network list that its agent has */
+    struct event result;   /* the future EV_JOB_RESULT, which collects the agent's results */
 };
 
 struct runs {
@@ -69,50 +72,53 @@ struct runs {
     struct replica *replica;
     struct run *first;
     uint64_t last_id;
-    /* C3: while an inventory looks, the VMs are noted whose runs end: what it saw of them may be older. */
+    /* While an inventory runs, the VMs whose runs finish are recorded, because the inventory may show an
+     * older state for them (C3). */
     bool inventory;
     unsigned touches;
-    char touched[TOUCHED_MAX][40]; /* the first of them */
+    char touched[TOUCHED_MAX][40]; /* UUIDs of the first TOUCHED_MAX of those VMs */
 };
 
 void runs_fini(struct runs *rs);
-/* NULL: out of memory, the daemon stops. */
+/* If memory runs out, fails the shell and returns NULL. */
 struct run *run_new(struct runs *rs, enum run_purpose purpose);
-void run_free(struct runs *rs, struct run *r); /* takes it off the list */
+void run_free(struct runs *rs, struct run *r); /* also removes it from the list */
 struct run *run_find(const struct runs *rs, uint64_t id);
 struct run *run_of_vm(const struct runs *rs, const char *uuid);
-/* One of ours is at work on the VM, or was while the inventory looked. */
+/* Returns true if an agent is working on the VM, or was during the current inventory. */
 bool runs_touch(const struct runs *rs, const char *uuid);
-/* Asks for its end; its result still comes. */
+/* Kills the program. Its result is still delivered. */
 void run_cancel(struct runs *rs, struct run *r);
-/* … of all of this purpose. */
+/* Cancels all runs with this purpose. */
 void runs_cancel(struct runs *rs, enum run_purpose purpose);
-/* One of this purpose is at work. */
+/* Returns true if a run with this purpose exists. */
 bool runs_has(const struct runs *rs, enum run_purpose purpose);
 
-/* Gives it to the runner under a new number; param is released, here and below. */
+/* Passes the program to the runner under a new ID. This and the following functions free `param`. */
 int run_program(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
-/* Runs the VirtualMachine agent as spec says. */
+/* Runs the VirtualMachine agent described by spec, adding the common parameters. */
 int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct params *param);
-/* The edit that waits for the VM's next start. NULL: there is none, or the VM is being installed. */
+/* Returns the edit that takes effect at the VM's next start, or NULL if there is none or the VM is being
+ * installed. */
 const struct vm_next *run_pending_edit(const struct vm *vm);
-/* Has the agent compare all of the VM with its definition, and the next one follow as well (follow.h). */
+/* Adds the parameters that make the agent compare the whole VM with its definition, and update a pending
+ * edit too (follow.h). */
 void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
                struct params *param);
-/* Runs it for one VM; r->uuid and r->id are set. */
+/* Runs the VirtualMachine agent for one VM, and sets r->uuid and r->id. */
 int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char *action, uint32_t timeout_ms,
                  struct params *param);
-/* The same, with a spec that has the action, the timeout, and whatever else the action needs. */
+/* Like run_vm_agent(), with a spec that holds the action, the timeout and any other inputs. */
 int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
                 struct params *param);
-/* Has the agent look at one VM as it is defined, for r, which is taken over. It changes nothing, so neither
- * the inventory nor the VM's next job waits for it. */
+/* Runs a read-only agent action on one VM's definition, and frees r if it cannot start. Neither the
+ * inventory nor the VM's next job waits for such a run. */
 void run_vm_look(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
                  struct params *param);
 /* Runs the SharedVolume agent for a volume. */
 int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, const char *action,
                      uint32_t timeout_ms, struct params *param);
-/* Adds the results that go TO_JOB (common/agent_protocol.h) to r->result. */
+/* Adds the agent's TO_JOB results (common/agent_protocol.h) to r->result. */
 void run_keep_output(struct runs *rs, struct run *r, const struct run_result *res);
 
 #endif
