@@ -8,8 +8,8 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define PROBED_MAX 64    /* VMs in one run of the agent */
-#define RUN_MS     90000 /* it probes 16 at a time */
+#define PROBED_MAX 64    /* maximum VMs per run of the agent */
+#define RUN_MS     90000 /* the agent's timeout; it probes 16 VMs at a time */
 #define SOON_MS    1000
 #define AWAITED_MS 2000 /* the interval while other members of a guest cluster wait for the VM */
 
@@ -18,7 +18,7 @@ static void app_checks_fini(void *module)
     free(((struct app_checks *)module)->vm);
 }
 
-/* ---- which VMs ---- */
+/* ---- selecting VMs ---- */
 
 static bool is_checked(const struct app_checks *c, const struct vm *vm)
 {
@@ -43,7 +43,7 @@ static void begin_grace(const struct app_checks *c, struct checked_vm *v, const 
     v->failures = 0;
 }
 
-/* Out of memory, the VM is not checked. */
+/* Adds or updates the VM's record. If memory runs out, the VM is not checked. */
 static void track(struct app_checks *c, const struct vm *vm)
 {
     struct checked_vm *v = find(c, vm->uuid), *more;
@@ -59,7 +59,7 @@ static void track(struct app_checks *c, const struct vm *vm)
         memcpy(v->uuid, vm->uuid, sizeof v->uuid);
     }
     if (v != NULL && (v->changed != vm->changed || v->grace_ms == 0)) {
-        begin_grace(c, v, vm); /* it was started, migrated, reset or paused */
+        begin_grace(c, v, vm); /* the VM was started, migrated, reset or paused */
     }
 }
 
@@ -101,7 +101,7 @@ static void probe(struct app_checks *c)
         struct checked_vm *v = &c->vm[i];
         const struct vm *vm = state_vm_by_uuid(c->replica->st, v->uuid);
 
-        /* Those that are nearly due come along, so that one program serves many. */
+        /* VMs that are nearly due are included, so that one agent run serves many. */
         v->probing = probed < PROBED_MAX &&
                      (v->probed_ms == 0 || v->probed_ms + interval_ms(vm) * 3 / 4 <= c->base->now);
         if (v->probing) {
@@ -188,7 +188,7 @@ static void report(struct app_checks *c, const struct vm *vm, enum check_state s
     e.num = state;
     memcpy(e.subject, vm->name, sizeof e.subject);
     if (event_put(&e, "check", vm->set.check) == 0 && event_set_text(&e, answer) == 0) {
-        (void)propose(c->proposals, &e, 0); /* otherwise the next probe reports it */
+        (void)propose(c->proposals, &e, 0); /* on failure, the next probe reports again */
     }
     event_fini(&e);
 }
@@ -208,7 +208,7 @@ static void count_failure(struct app_checks *c, struct checked_vm *v, const stru
     if (v->failures++ == 0) {
         v->doubted = vm->disks < 64 ? (UINT64_C(1) << vm->disks) - 1 : UINT64_MAX;
     }
-    /* G3: a volume that hangs is not known to be lost until its own check times out. */
+    /* A hung volume is not known to be lost until its own check times out, so check it now (G3). */
     if (v->doubted != 0) {
         volumes_doubt(c->volumes, vm);
     }

@@ -1,8 +1,9 @@
 /*
- * app_checks.h - runs the application checks of this node's VMs, and reports when one passes or fails (G3).
+ * app_checks.h - runs the application checks of this node's VMs, and reports when a check passes or fails
+ * (G3).
  *
- * A failure is reported only after the grace period, and only if the VM's volumes were seen to work since the
- * failures began. core/guest/app_check.c decides what follows.
+ * A failure is reported only after the grace period, and only if the VM's volumes have been seen to work
+ * since the failures began. core/guest/app_check.c decides on the action.
  */
 #ifndef CLUSTERD_SHELL_APP_CHECKS_H
 #define CLUSTERD_SHELL_APP_CHECKS_H
@@ -12,14 +13,14 @@
 
 struct checked_vm {
     char uuid[40];
-    uint64_t claim, check; /* the index of its claim and the hash of its check: a change resets the rest */
-    uint64_t changed;      /* vm->changed when the grace period began … */
-    uint64_t grace_ms;     /* … and when it ends */
-    uint64_t probed_ms;    /* when the last probe began; 0: there was none */
+    uint64_t claim, check; /* claim index and hash of the check; a change resets the rest */
+    uint64_t changed;      /* vm->changed when the grace period began */
+    uint64_t grace_ms;     /* when the grace period ends */
+    uint64_t probed_ms;    /* when the last probe began, or 0 */
     bool probing;
-    unsigned failures;   /* in a row */
-    uint64_t doubted;    /* a bit for each disk whose volume was not seen to work since the first failure */
-    bool storage_worked; /* no disk was doubted when the running probe began */
+    unsigned failures;   /* consecutive failures */
+    uint64_t doubted;    /* a bit for each disk whose volume is unconfirmed since the first failure */
+    bool storage_worked; /* all volumes were confirmed when the running probe began */
 };
 
 struct app_checks {
@@ -31,12 +32,12 @@ struct app_checks {
     struct checked_vm *vm; /* owned */
     unsigned n;
     uint64_t next_ms;
-    uint64_t index; /* applied when the running probes began */
+    uint64_t index; /* the applied index when the running probes began */
 };
 
 extern const struct probe app_checks_probe;
 
-/* This node has just checked the volume successfully. */
+/* Records that this node has just checked the volume successfully. */
 void app_checks_volume_works(struct app_checks *c, const char *volume);
 
 #endif

@@ -4,14 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define GATHER_MS 30000 /* half a MiB, to a volume that may be slow */
+#define GATHER_MS 30000 /* timeout for copying half a MiB to a possibly slow volume */
 
 void firmware_fini(struct firmware *f)
 {
     noted_fini(&f->looked);
 }
 
-/* It has a folder for its firmware, by the UUID in its name. */
+/* Returns true if the VM has a firmware directory, which is recognized by the UUID in its path. */
 static bool has_folder(const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
@@ -29,7 +29,7 @@ bool firmware_waits(struct firmware *f, const struct vm *vm)
     struct params param = {0};
     struct run *r;
 
-    /* One that the cluster has started has it all on its volume: what hosts have is older. */
+    /* Once the cluster has started a VM, its volume has the current state and the hosts' copies are older. */
     if (vm->abroad != ABROAD_NO || vm->owner != 0 || vm->claims != 0 || !has_folder(vm) ||
         noted_get(&f->looked, vm->uuid) != 0) {
         return false;
@@ -43,7 +43,7 @@ bool firmware_waits(struct firmware *f, const struct vm *vm)
     return true;
 }
 
-/* Makes room by those that are no new VMs any more. */
+/* Drops the records of VMs that are no longer new. */
 static void forget(struct firmware *f)
 {
     for (unsigned i = f->looked.vms; i-- > 0;) {

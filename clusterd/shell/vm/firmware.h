@@ -1,9 +1,9 @@
 /*
- * firmware.h - what a host has of a new VM's firmware comes to the VM's volume before its first start.
+ * firmware.h - copies a new VM's firmware state from this host to the VM's volume before its first start.
  *
- * UEFI's variables and a TPM's state may lie on any host where the VM has run. So each node looks for them
- * before it says whether the VM runs there; and until all nodes have said that, the VM starts nowhere (C1,
- * D4).
+ * UEFI variables and TPM state may be stored on any host where the VM has run. Each node therefore copies
+ * them before it reports whether the VM runs there, and the VM does not start until all nodes have
+ * reported (C1, D4).
  */
 #ifndef CLUSTERD_SHELL_FIRMWARE_H
 #define CLUSTERD_SHELL_FIRMWARE_H
@@ -15,11 +15,11 @@ struct firmware {
     struct base *base;
     struct replica *replica;
     struct runs *runs;
-    struct noted looked; /* the new VMs for which this node has looked */
+    struct noted looked; /* the new VMs that this node has handled */
 };
 
 void firmware_fini(struct firmware *f);
-/* This node has not looked yet for what it has of that VM; it does so now. */
+/* Returns true if this node has yet to copy the VM's firmware state, and starts the copy if possible. */
 bool firmware_waits(struct firmware *f, const struct vm *vm);
 void firmware_done(struct firmware *f, struct run *r, const struct run_result *res);
 

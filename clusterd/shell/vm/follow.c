@@ -12,7 +12,7 @@ void follow_fini(struct follow *d)
     noted_fini(&d->settled);
 }
 
-/* With this rev and this definition there is nothing to find. */
+/* Returns a nonzero key for a revision and a definition that are known to match. */
 static uint64_t settled_key(uint64_t rev, struct hash xml)
 {
     uint64_t key = rev ^ xml.lo;
@@ -20,7 +20,7 @@ static uint64_t settled_key(uint64_t rev, struct hash xml)
     return key != 0 ? key : 1;
 }
 
-/* What is not here any more. */
+/* Drops the records of VMs that are no longer on this host. */
 static void forget(struct follow *d, const struct listing *list)
 {
     for (unsigned i = d->settled.vms; i-- > 0;) {
@@ -54,8 +54,8 @@ static void ask(struct follow *d, const struct vm *vm, uint64_t rev)
     run_vm_look(d->runs, r, vm, &spec, &param);
 }
 
-/* Whatever job is at work on it: a live migration takes half an hour, and its source may die before its end.
- */
+/* VMs with a running job are compared too, because a live migration can take half an hour and its source
+ * may crash meanwhile. */
 void follow_consider(struct follow *d, const struct listing *list)
 {
     if (d->replica->st->level < event_level(EV_VM_DISKS)) {
@@ -74,7 +74,7 @@ void follow_consider(struct follow *d, const struct listing *list)
     }
 }
 
-/* Appends text in which %XX stands for a byte. False when it makes no sense. */
+/* Appends text, decoding %XX escapes. Returns false for an invalid escape or a NUL byte. */
 static bool unescape(struct buf *b, const char *text, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
@@ -97,10 +97,11 @@ static bool unescape(struct buf *b, const char *text, size_t len)
     return true;
 }
 
-/* A definition is said: all of it, as its last line has its size. One of no bytes is none. */
+/* Moves the collected XML into the event. `value` is the size that the agent reported, which detects
+ * truncation. Size 0 leaves the event's text NULL. */
 static int take_text(struct event *e, struct buf *xml, const char *value)
 {
-    size_t size = strtoul(value, NULL, 10); /* 0: "as defined" */
+    size_t size = strtoul(value, NULL, 10); /* 0 for the value "as defined" */
     int rc = xml->len != size ? RC_CORRUPT : 0;
 
     if (rc == 0 && size > 0) {
@@ -112,13 +113,14 @@ static int take_text(struct event *e, struct buf *xml, const char *value)
 }
 
 /*
- * Fills e from what the agent has printed, and next with what it says of the VM's next definition; their
- * texts stay NULL where it has none. RC_NOT_FOUND: it says nothing of the VM's definition.
+ * Parses the agent's output into `e` for the current definition and `next` for a pending edit. An event's
+ * text stays NULL if the agent printed no XML for it. Returns RC_NOT_FOUND if the output does not describe
+ * the definition.
  */
 static int read_output(const char *output, struct event *e, struct event *next)
 {
     struct buf xml = BUF_INIT;
-    struct event *of = e; /* whose pairs come */
+    struct event *of = e; /* the event that receives the following pairs */
     const char *line, *value;
     bool told = false;
     size_t len;
@@ -129,7 +131,7 @@ static int read_output(const char *output, struct event *e, struct event *next)
             rc = unescape(&xml, value, len) ? 0 : RC_BAD_INPUT;
         } else if ((value = line_value(line, &len, RESULT_moved)) != NULL) {
             snprintf(e->why, sizeof e->why, "%.*s", (int)len, value);
-            of = e; /* a stop tells again what has moved after the end (D4) */
+            of = e; /* a stop reports again, for files moved after QEMU exited (D4) */
         } else if ((value = line_value(line, &len, RESULT_disks)) != NULL) {
             rc = take_text(e, &xml, value);
             of = next;
@@ -145,7 +147,7 @@ static int read_output(const char *output, struct event *e, struct event *next)
     return rc;
 }
 
-/* Why it needs a restart is another reason than the state has; or this was never compared. */
+/* Returns true if the need for a restart differs from the state, or the VM has never been compared. */
 static bool has_news(const struct vm *vm, const struct event *e)
 {
     const char *restart = event_get(e, "restart");
@@ -154,7 +156,7 @@ static bool has_news(const struct vm *vm, const struct event *e)
            (event_get_u64(e, "stuck_live", 0) == 1) != vm->stuck_live;
 }
 
-/* The definition as it is, for an event that changes only what is said beside it. */
+/* Copies the unchanged definition into an event that only updates the need for a restart. */
 static int put_definition(struct event *e, const struct vm *vm)
 {
     int rc = event_set_text(e, vm->xml);
@@ -169,20 +171,21 @@ static int put_definition(struct event *e, const struct vm *vm)
     return rc == 0 ? event_putf(e, "cpus", "%u", vm->cpus) : rc;
 }
 
-/* The edit that waits for the next start follows as well: said first, it is never without the change. */
+/* Proposes the updated pending edit. It goes before the current definition, so that the edit never lacks
+ * the change. */
 static int tell_next(struct follow *d, const struct run *r, const struct vm *vm, struct event *next)
 {
     char hash[33];
     int rc;
 
     hash_hex(r->next_hash, hash);
-    next->num = r->xml_hash.hi; /* what it is based on from then on */
+    next->num = r->xml_hash.hi; /* the hash of the definition that the edit is now based on */
     next->id = r->xml_hash.lo;
     rc = event_put(next, "next", hash);
     return rc == 0 && vm->next != NULL ? propose(d->proposals, next, 0) : rc;
 }
 
-/* Proposes what has changed, if anything has. */
+/* Proposes the changes, if there are any. */
 static int tell(struct follow *d, struct run *r, const struct vm *vm, struct event *e, struct event *next)
 {
     const struct hash zero = {0, 0};
@@ -191,7 +194,7 @@ static int tell(struct follow *d, struct run *r, const struct vm *vm, struct eve
     int rc = 0;
 
     if (e->text != NULL) {
-        r->xml_hash = hash_bytes(zero, e->text, strlen(e->text)); /* once it is committed */
+        r->xml_hash = hash_bytes(zero, e->text, strlen(e->text)); /* the VM's hash once this is committed */
         news = news || strcmp(e->text, vm->xml) != 0;
     } else if (news) {
         rc = put_definition(e, vm);
@@ -239,7 +242,7 @@ int follow_told(struct follow *d, struct run *r, const char *output)
     return rc;
 }
 
-/* So that everybody can read it; before that level, in this node's log. */
+/* Reports a snapshot problem as a cluster event, or only in this node's log if that is not possible. */
 static void tell_all(struct follow *d, const struct run *r, const char *text, int len)
 {
     char said[TEXT_SIZE];
@@ -256,7 +259,7 @@ static void tell_all(struct follow *d, const struct run *r, const char *text, in
     event_fini(&e);
 }
 
-/* What the agent has done about the VM's snapshots. False: not all, it has to be asked again. */
+/* Handles the agent's messages about the VM's snapshots. Returns false if the agent asks to be run again. */
 static bool hear_of_snapshots(struct follow *d, const struct run *r, const char *output)
 {
     const char *line, *value;
@@ -275,7 +278,7 @@ static bool hear_of_snapshots(struct follow *d, const struct run *r, const char 
     return done;
 }
 
-/* The VM's definition, or the edit that waits for its next start, changed while the agent compared them. */
+/* Returns true if the VM's definition or its pending edit changed while the agent was comparing. */
 static bool is_outdated(const struct run *r, const struct vm *vm)
 {
     const struct vm_next *edit = run_pending_edit(vm);
@@ -287,7 +290,7 @@ void follow_done(struct follow *d, struct run *r, const struct run_result *res)
 {
     const struct vm *vm = state_vm(d->replica->st, r->job.subject);
 
-    bool ended = vm == NULL || (res->started && res->code == 7); /* OCF_NOT_RUNNING: meanwhile */
+    bool ended = vm == NULL || (res->started && res->code == 7); /* 7 is OCF_NOT_RUNNING */
     bool done = hear_of_snapshots(d, r, res->output);
 
     if (!ended && (!res->started || res->timed_out || res->code != 0)) {

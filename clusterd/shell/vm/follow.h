@@ -1,11 +1,12 @@
 /*
- * follow.h - the definitions of the VMs that run here follow them. A running VM is changed by a snapshot, a
- * blockcopy, an attached device, and libvirt tells nobody. The definition that the cluster starts it from has
- * to follow, or the next cold start begins with the old disk, without all that was written since.
+ * follow.h - keeps the stored definitions of this node's running VMs up to date.
  *
- * The inventory says a word (rev) for each VM that is another one whenever this may have happened. Then the
- * agent compares (`disks`), and what it finds becomes a fact. What ends a VM compares as well, for nobody can
- * afterwards.
+ * A snapshot, a block copy or an attached device changes a running VM outside the cluster's control.
+ * Unless the definition follows, the next cold start would use the old disk and lose all later writes.
+ *
+ * The inventory lists a revision (rev) for each VM, which changes whenever the VM may have changed. The
+ * agent's `disks` action then compares the VM with its definition, and differences are proposed. An action
+ * that stops a VM also compares it, because that is impossible afterwards.
  */
 #ifndef CLUSTERD_SHELL_FOLLOW_H
 #define CLUSTERD_SHELL_FOLLOW_H
@@ -20,15 +21,15 @@ struct follow {
     struct replica *replica;
     struct proposals *proposals;
     struct runs *runs;
-    /* Of each VM that is as its definition says: the inventory's word for it, and that definition. */
+    /* For each VM that matches its definition: a key made of its revision and that definition's hash. */
     struct noted settled;
 };
 
 void follow_fini(struct follow *d);
-/* Has those VMs compared of which the inventory says that they may have been changed. */
+/* Starts a comparison for each VM whose revision in the inventory has changed. */
 void follow_consider(struct follow *d, const struct listing *list);
-/* What an agent has said of its VM's definition becomes a fact. 0, RC_NOT_FOUND when it has said nothing of
- * that, or why it cannot. */
+/* Proposes the definition changes in an agent's output. Returns 0, RC_NOT_FOUND if the output does not
+ * describe the definition, or another error. */
 int follow_told(struct follow *d, struct run *r, const char *output);
 void follow_done(struct follow *d, struct run *r, const struct run_result *res);
 

@@ -10,14 +10,14 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define AGENT_CHANNEL "org.qemu.guest_agent." /* in a definition */
-#define FRESH_MS      300000 /* a guest boots within this: its agent is awaited, and asked often */
+#define AGENT_CHANNEL "org.qemu.guest_agent." /* the channel's name in the domain XML */
+#define FRESH_MS      300000 /* a guest boots within this time, so its agent is polled often */
 #define OFTEN_MS      2000
-#define SOON_MS       1000  /* after an entry that may have brought a VM */
-#define SILENT_LOOKS  3     /* in a row, and over guest_hang_ms */
-#define ASKED_MAX     64    /* at a time */
-#define ASK_MS        90000 /* libvirt gives each agent 5 s, and five are asked at the same time */
-#define BY_ITSELF     5     /* packets a second: a kernel answers ARP and pings, though nothing else lives */
+#define SOON_MS       1000  /* delay after an entry that may have brought a VM here */
+#define SILENT_LOOKS  3     /* consecutive silent checks for a hang, in addition to guest_hang_ms */
+#define ASKED_MAX     64    /* maximum guests per run of the agent */
+#define ASK_MS        90000 /* the run's timeout; libvirt allows 5 s per guest, five at a time */
+#define BY_ITSELF     5     /* packets per second that a hung guest's kernel may send (ARP, ping) */
 
 static void guests_fini(void *module)
 {
@@ -26,7 +26,7 @@ static void guests_fini(void *module)
     free(g->seen);
 }
 
-/* ---- who is here ---- */
+/* ---- tracking this node's VMs ---- */
 
 static struct guest_seen *find(const struct guests *g, const char *uuid)
 {
@@ -45,7 +45,7 @@ static const struct claim *runs_here(const struct guests *g, const struct vm *vm
     return c != NULL && c->obs == OBS_RUNNING ? c : NULL;
 }
 
-/* Out of memory it is not asked. */
+/* Adds or updates the guest's record. If memory runs out, the guest is not checked. */
 static void note(struct guests *g, const struct vm *vm, const struct claim *c)
 {
     struct guest_seen *v = find(g, vm->uuid), *more;
@@ -58,7 +58,7 @@ static void note(struct guests *g, const struct vm *vm, const struct claim *c)
     if (v != NULL && v->claim != c->index) {
         *v = (struct guest_seen){.claim = c->index,
                                  .has_agent = strstr(vm->xml, AGENT_CHANNEL) != NULL,
-                                 .answered = vm->guest != GUEST_UNKNOWN, /* before it moved here */
+                                 .answered = vm->guest != GUEST_UNKNOWN, /* perhaps on another node */
                                  .came_ms = g->base->now,
                                  .lived_ms = g->base->now};
         memcpy(v->uuid, vm->uuid, sizeof v->uuid);
@@ -67,7 +67,7 @@ static void note(struct guests *g, const struct vm *vm, const struct claim *c)
         v->came_ms = turn_awaits_agent(vm) && !v->awaited ? g->base->now : v->came_ms;
         v->awaited = turn_awaits_agent(vm);
     }
-    if (v != NULL && (vm->op != 0 || vm->job != 0)) { /* what is done with it may make it slow */
+    if (v != NULL && (vm->op != 0 || vm->job != 0)) { /* an operation may slow the guest down */
         v->lived_ms = g->base->now;
         v->silent = 0;
     }
@@ -93,7 +93,7 @@ static void take_stock(struct guests *g)
     }
 }
 
-/* ---- asking ---- */
+/* ---- checking ---- */
 
 static uint64_t pause_ms(const struct guests *g, const struct guest_seen *v)
 {
@@ -122,7 +122,8 @@ static void ask(struct guests *g)
     for (unsigned i = 0; i < g->n && asked < ASKED_MAX; i++) {
         struct guest_seen *v = &g->seen[i];
 
-        if (v->has_agent && due_ms(g, v) <= g->base->now + pause_ms(g, v) / 2) { /* one program for all */
+        if (v->has_agent &&
+            due_ms(g, v) <= g->base->now + pause_ms(g, v) / 2) { /* include guests that are nearly due */
             len += (size_t)snprintf(list + len, sizeof list - len, "%s ", v->uuid);
             v->asked_ms = g->base->now;
             asked++;
@@ -135,7 +136,7 @@ static void ask(struct guests *g)
     }
 }
 
-/* Has those asked that are due, all of them at once. */
+/* Checks all guests that are due, in one run of the agent. */
 static void guests_consider(void *module)
 {
     struct guests *g = module;
@@ -164,7 +165,7 @@ static uint64_t guests_next_ms(const void *module)
     return g->look_ms;
 }
 
-/* An entry was applied: a VM may have come. */
+/* Schedules a check after an entry that may have brought a VM here. */
 static void guests_applied(void *module, const struct event *e)
 {
     struct guests *g = module;
@@ -176,15 +177,15 @@ static void guests_applied(void *module, const struct event *e)
     }
 }
 
-/* ---- what is said of them ---- */
+/* ---- results ---- */
 
-/* What an agent's line says of a guest. */
+/* One guest's line in the agent's output. */
 struct guest_word {
     char word[16];
     uint64_t done, sent, picture;
 };
 
-/* Its agent is silent: does it do anything else? */
+/* Returns true if a guest with a silent agent shows disk, network or display activity. */
 static bool does_something(struct guest_seen *v, const struct guest_word *w, uint64_t now)
 {
     bool new_picture = w->picture != v->picture[0] && w->picture != v->picture[1];

@@ -1,30 +1,31 @@
 /*
- * guests.h - whether the guests of the VMs that run here are up: by their guest agent, and where that has
- * fallen silent by what the guest still does. One that has no agent is not asked, and nothing is guessed of
- * it.
+ * guests.h - monitors whether the guests of this node's VMs are responsive.
+ *
+ * It pings the guest agent, and checks for disk, network and display activity if the agent is silent. A VM
+ * without a guest agent is not monitored.
  */
 #ifndef CLUSTERD_SHELL_GUESTS_H
 #define CLUSTERD_SHELL_GUESTS_H
 
 #include "shell/host/probe.h"
 
-/* What was seen of one. */
+/* The observations of one guest. */
 struct guest_seen {
     char uuid[40];
-    uint64_t claim;      /* with which it came here: another one is another run of it */
-    bool has_agent;      /* its definition has a channel for one */
-    bool answered;       /* … that has spoken since the VM's start */
-    bool closed;         /* … and was not there at the last look */
-    bool answers;        /* … or has answered then */
+    uint64_t claim;      /* the claim's index; a new claim resets this record */
+    bool has_agent;      /* the definition has a guest agent channel */
+    bool answered;       /* the agent has answered since the VM started */
+    bool closed;         /* the agent's channel was closed at the last check */
+    bool answers;        /* the agent answered at the last check */
     bool awaited;        /* other members of its guest cluster wait for an answer */
-    unsigned silent;     /* looks in a row at which it neither answered nor did anything */
-    uint64_t came_ms;    /* when it was first seen here */
-    uint64_t asked_ms;   /* the last look; 0: there was none */
-    uint64_t lived_ms;   /* when it last did anything, or something was done with it */
-    uint64_t done;       /* what it had asked of its disks at the last silent look, … */
-    uint64_t sent;       /* … the packets that it had sent, … */
-    uint64_t sent_ms;    /* … and when that was */
-    uint64_t picture[2]; /* checksums of the last two pictures: a cursor may blink without it */
+    unsigned silent;     /* consecutive checks without an answer or any activity */
+    uint64_t came_ms;    /* when the VM was first seen here */
+    uint64_t asked_ms;   /* the last check, or 0 */
+    uint64_t lived_ms;   /* the last activity, or the last operation on the VM */
+    uint64_t done;       /* disk request count at the last silent check */
+    uint64_t sent;       /* sent packet count at that check */
+    uint64_t sent_ms;    /* time of that check */
+    uint64_t picture[2]; /* checksums of the last two screens; a blinking cursor is not activity */
 };
 
 struct guests {
@@ -32,10 +33,10 @@ struct guests {
     struct replica *replica;
     struct proposals *proposals;
     struct runs *runs;
-    struct guest_seen *seen; /* owned; of all VMs that run here */
+    struct guest_seen *seen; /* owned; one for each VM that runs here */
     unsigned n;
-    uint64_t look_ms; /* when it is to be seen who is due */
-    uint64_t index;   /* applied when the look that runs began */
+    uint64_t look_ms; /* when to look for guests that are due */
+    uint64_t index;   /* the applied index when the running check began */
 };
 
 extern const struct probe guests_probe;

@@ -7,12 +7,12 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define WATCH_MS     15000 /* D11: a lost image is in `status` within a minute, even if one run times out */
+#define WATCH_MS     15000 /* finds a lost image within a minute, even if one run times out (D11) */
 #define AGENT_MS     20000
 #define SOON_MS      200
 #define LOOKS_AT_ONE 2
 #define NO_VM        "00000000-0000-0000-0000-000000000000"
-#define IMAGES_RETRY 2 /* noted instead of a situation, which is odd: examine it in the next round */
+#define IMAGES_RETRY 2 /* marks a VM for the next round; real situation() values are odd */
 
 static void images_fini(void *module)
 {
@@ -28,7 +28,7 @@ static void look_soon(struct image_watch *im)
     }
 }
 
-/* ---- which VMs ---- */
+/* ---- selecting VMs ---- */
 
 static bool runs_here(const struct image_watch *im, const struct vm *vm)
 {
@@ -39,7 +39,8 @@ static bool runs_here(const struct image_watch *im, const struct vm *vm)
            (vm_volumes_online(im->replica->st, vm) & NODE_BIT(c->node)) != 0;
 }
 
-/* It ended without a stop job and stays off. The first node that has its volumes records the final times. */
+/* Returns true if this node must record the final file times of a VM that stopped without a stop job and
+ * stays off. The lowest node with the VM's volumes does that. */
 static bool is_sealed_here(const struct image_watch *im, const struct vm *vm)
 {
     node_set nodes;
@@ -52,7 +53,8 @@ static bool is_sealed_here(const struct image_watch *im, const struct vm *vm)
     return (nodes & (~nodes + 1)) == NODE_BIT(im->base->cfg.self);
 }
 
-/* Changes whenever the VM has to be examined again; 0: it is not this node's to examine. */
+/* Returns a value that changes whenever the VM must be examined again, or 0 if this node is not
+ * responsible for it. */
 static uint64_t situation(const struct image_watch *im, const struct vm *vm)
 {
     uint64_t part[3] = {vm->xml_hash.lo, vm->images.changed, 0};
@@ -98,7 +100,7 @@ static void examine(struct image_watch *im, const struct vm *vm)
     images_list_record(vm, &list);
     if (vm->claims != 0) {
         images_list_others(im->replica->st, vm, im->base->cfg.self, false, &list);
-        images_put_time(im->replica, 0, &param); /* each start checks again */
+        images_put_time(im->replica, 0, &param); /* cached results suffice, as each start checks again */
     }
     spec.images = image_list_text(&list);
     params_put(&param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");
@@ -136,7 +138,7 @@ static void watch(struct image_watch *im)
     buf_fini(&list);
 }
 
-/* Returns whether some VM is this node's to examine, now or later. */
+/* Starts agents for the VMs that are due. Returns true if this node is responsible for any VM. */
 static bool examine_due(struct image_watch *im)
 {
     const struct state *st = im->replica->st;
@@ -201,7 +203,7 @@ static uint64_t images_next_ms(const void *module)
     return im->look_ms < im->watch_ms ? im->look_ms : im->watch_ms;
 }
 
-/* An entry was applied: a VM may have arrived or stopped. */
+/* Schedules a check after any entry, because a VM may have arrived or stopped. */
 static void images_applied(void *module, const struct event *e)
 {
     struct image_watch *im = module;
@@ -210,7 +212,7 @@ static void images_applied(void *module, const struct event *e)
     look_soon(im);
 }
 
-/* ---- what the agent has printed ---- */
+/* ---- the agent's output ---- */
 
 static void tell(struct image_watch *im, const struct run *r, const struct vm *vm, const char *record,
                  bool sealed)
@@ -226,7 +228,8 @@ static void tell(struct image_watch *im, const struct run *r, const struct vm *v
     }
 }
 
-/* False: the output has no complete record, or the VM has changed since the agent began. */
+/* Proposes the image record in the output. Returns false if the record is incomplete, or the VM has
+ * changed since the agent started. */
 static bool take_record(struct image_watch *im, const struct run *r, const char *output)
 {
     const struct vm *vm = state_vm(im->replica->st, r->job.subject);
@@ -259,7 +262,7 @@ void images_told(struct image_watch *im, const struct run *r, const struct run_r
     if (r->purpose == RUN_FOLLOW) {
         look_soon(im);
     }
-    /* A start that has failed may not have opened the files. */
+    /* Ignore the record of a failed start, which may not have opened the files. */
     if (r->purpose == RUN_JOB && res->started && im->replica->st->level >= IMAGES_LEVEL &&
         (!job_row(r->job.kind)->brings_up || (res->code == 0 && !res->timed_out))) {
         (void)take_record(im, r, res->output);

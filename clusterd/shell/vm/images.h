@@ -1,9 +1,9 @@
 /*
- * images.h - records the image files of the VMs on this host, and notices when one is deleted or replaced
- * (D10, D11).
+ * images.h - records the image files of this host's VMs, and detects when one is deleted or replaced (D10,
+ * D11).
  *
- * The agent examines one VM when it has arrived or libvirt has changed it. In between, one run of the agent
- * compares the files of all VMs here with their records.
+ * The agent examines a single VM when it arrives or libvirt changes it. In between, one periodic run of
+ * the agent compares the files of all local VMs with their records.
  */
 #ifndef CLUSTERD_SHELL_IMAGES_H
 #define CLUSTERD_SHELL_IMAGES_H
@@ -17,16 +17,18 @@ struct image_watch {
     struct proposals *proposals;
     struct runs *runs;
     const struct follow *follow;
-    struct noted examined; /* the situation in which each VM was last examined */
-    uint64_t look_ms;      /* when to find the VMs that are due */
-    uint64_t watch_ms;     /* when to compare all files with their records; NEVER: no VM is here */
+    struct noted examined; /* the value of situation() when each VM was last examined */
+    uint64_t look_ms;      /* when to look for VMs that are due */
+    uint64_t watch_ms;     /* when to compare all files with their records; NEVER without VMs */
 };
 
 extern const struct probe images_probe;
 
-/* Any agent has ended: proposes the record that it has printed, before the result of its job. */
+/* Call when any agent exits. Proposes the image record that a job's agent printed, before the job's
+ * result. */
 void images_told(struct image_watch *im, const struct run *r, const struct run_result *res);
-/* D10: tells the agent to read other VMs' disks unless it has done so since that journal entry. */
+/* Adds the parameter that makes the agent read other VMs' disks, unless it has done so since journal entry
+ * `since` (D10). */
 void images_put_time(const struct replica *r, uint64_t since, struct params *param);
 
 #endif

@@ -5,14 +5,13 @@
 
 #include "core/state_edit.h"
 
-#define LOOK_MIN_MS 100 /* between two that something asked for */
-#define LOOK_BUSY_MS                                                                                         \
-    1000 /* while jobs of ours, whose results tell, are what happens: one that was asked for waits */
-#define HANGS_MS     2000 /* one that takes so long waits for libvirt */
+#define LOOK_MIN_MS  100  /* minimum interval of requested inventories */
+#define LOOK_BUSY_MS 1000 /* delay while jobs run, because their results report most changes */
+#define HANGS_MS     2000 /* an inventory that takes this long is blocked in libvirt */
 #define PAUSE_MIN_MS 1000
 #define PAUSE_MAX_MS 10000
 
-/* ---- looking ---- */
+/* ---- taking an inventory ---- */
 
 static bool is_here(const struct inventory *inv, const struct job *j)
 {
@@ -20,7 +19,7 @@ static bool is_here(const struct inventory *inv, const struct job *j)
            (j->node == inv->base->cfg.self || j->to == inv->base->cfg.self);
 }
 
-/* A job that moves, starts or ends a VM is at work on this node. */
+/* Returns true if any VM job runs on this node or targets it. */
 static bool is_busy(const struct inventory *inv)
 {
     for (unsigned i = 0; i < inv->replica->st->jobs; i++) {
@@ -31,7 +30,8 @@ static bool is_busy(const struct inventory *inv)
     return false;
 }
 
-/* C3: no decision about this node's VMs before it has said, in this term, what it runs. */
+/* Returns true if this node has not reported its VMs in this term. The coordinator decides nothing about
+ * them until then (C3). */
 static bool term_unsaid(const struct inventory *inv)
 {
     const struct node *n = replica_self(inv->replica);
@@ -40,7 +40,7 @@ static bool term_unsaid(const struct inventory *inv)
            n->inventory_term != inv->replica->st->term;
 }
 
-/* Another look is needed, after a growing pause. */
+/* Schedules another inventory after a growing delay, or resets the delay if `again` is false. */
 static void look_again(struct inventory *inv, bool again)
 {
     uint32_t pause = inv->pause_ms ? inv->pause_ms + PAUSE_MIN_MS : PAUSE_MIN_MS;
@@ -57,7 +57,7 @@ void inventory_ask(struct inventory *inv, bool at_once)
     inv->again = true;
 }
 
-/* C1: a new VM cannot start until each node has reported whether it runs there. */
+/* A new VM cannot start until each node has reported whether it runs there (C1). */
 static void ask_for_new_vm(struct inventory *inv, bool at_once)
 {
     if (replica_adding_until_ms(inv->replica) != 0) {
@@ -83,7 +83,7 @@ void inventory_start(struct inventory *inv)
     inv->term = inv->replica->st->term;
     inv->last_ms = inv->base->now;
     params_put(&param, VM_PARAM(detail), "1");
-    if (lease_is_over(inv->lease)) { /* S2 cannot wait for a libvirt that hangs */
+    if (lease_is_over(inv->lease)) { /* self-fencing cannot wait for a hung libvirt (S2) */
         uint32_t least = replica_known(inv->replica)->opt.no_quorum_timeout_ms / 10;
         uint32_t past = lease_past_ms(inv->lease);
 
@@ -106,8 +106,8 @@ void inventory_start(struct inventory *inv)
     }
 }
 
-/* When the next one is wanted: at once for the term's first, soon after shell_look, else at the interval;
- * after one that left something open, after its pause. */
+/* Returns when the next inventory is due: immediately for a term's first, soon after a request, after the
+ * retry delay if the last one was inconclusive, and otherwise at the regular interval. */
 static uint64_t due_ms(const struct inventory *inv)
 {
     uint64_t regular = inv->last_ms + inv->replica->st->opt.monitor_interval_ms;
@@ -147,8 +147,8 @@ static bool may_look(const struct inventory *inv)
            !proposal_waits(inv->proposals, EV_NODE_UP);
 }
 
-/* N2: nothing of ours runs here, and the end waits for all that runs: a libvirt that hangs would make it
- * late, and the host, which goes off, would count as lost. */
+/* Cancels checks during shutdown if this node has no VMs (N2). The exit waits for all programs, so a hung
+ * libvirt would delay it until the host powers off and counts as lost. */
 static void cancel_looks(struct inventory *inv)
 {
     if (node_holds_vms(inv->replica->st, inv->base->cfg.self) || inventory_owed(inv) ||
@@ -178,8 +178,8 @@ uint64_t inventory_next_ms(const struct inventory *inv)
 
 /* ---- reporting ---- */
 
-/* A job of this session that the state knows, that runs here, or that brings the VM here: what an inventory
- * says of it proves nothing. */
+/* Returns true if a job or agent is working on the VM here, or is moving it here. The inventory then
+ * proves nothing about the VM. */
 static bool is_at_work(const struct inventory *inv, const struct vm *vm)
 {
     const struct job *j = vm->job != 0 ? state_job(inv->replica->st, vm->job) : NULL;
@@ -187,13 +187,15 @@ static bool is_at_work(const struct inventory *inv, const struct vm *vm)
     return (j != NULL && is_here(inv, j)) || runs_touch(inv->runs, vm->uuid);
 }
 
-/* C4: its QEMU is gone, and its last writes may be in this host's memory alone. */
+/* Returns true if the VM's QEMU has exited, but its last writes may still be only in this host's page
+ * cache (C4). */
 static bool left_writes(const struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     return listing_obs(list, vm->uuid) == OBS_ABSENT && writes_are_left(inv->writes, vm);
 }
 
-/* What may be said of one VM. While something of ours is, or was meanwhile, at work on it: nothing (C3). */
+/* Returns the state to report for the VM. It is unknown if the VM changed or an agent worked on it during
+ * the inventory (C3). */
 static enum obs_state reported(const struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     if (vm->changed > inv->index || is_at_work(inv, vm) || left_writes(inv, list, vm)) {
@@ -202,7 +204,7 @@ static enum obs_state reported(const struct inventory *inv, const struct listing
     return listing_obs(list, vm->uuid);
 }
 
-/* Has what is left in the page cache written out; who runs begins anew. */
+/* Flushes a stopped VM's cached writes. If the VM exists here again, an earlier flush no longer counts. */
 static void consider_writes(struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     if (listing_obs(list, vm->uuid) != OBS_ABSENT) {
@@ -212,8 +214,8 @@ static void consider_writes(struct inventory *inv, const struct listing *list, c
     }
 }
 
-/* It is gone without any order of the cluster's. Below level 3 it counts only where what is to be done
- * depends on how it ended. */
+/* Returns true if the VM stopped unexpectedly and the cause is needed. Below feature level 3, it is needed
+ * only if it determines the cluster's response. */
 static bool end_matters(const struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, inv->base->cfg.self);
@@ -224,8 +226,8 @@ static bool end_matters(const struct inventory *inv, const struct listing *list,
              vm->set.on_guest_shutdown == 0));
 }
 
-/* Notes those VMs whose end matters for another inventory, which tells of it. False when this one has done
- * so. */
+/* Records the VMs whose cause of stopping the next inventory must query. Returns false if this inventory
+ * has already queried them all. */
 static bool ask_for_ends(struct inventory *inv, const struct listing *list)
 {
     char all[sizeof inv->ended] = "";
@@ -237,7 +239,7 @@ static bool ask_for_ends(struct inventory *inv, const struct listing *list)
     for (unsigned i = 0; i < n; i++) {
         const struct vm *vm = here[i];
 
-        /* So many at a time are no guests that shut down. */
+        /* The list may overflow, but so many simultaneous stops are not guest shutdowns. */
         if (len + sizeof vm->uuid + sizeof vm->name < sizeof all && end_matters(inv, list, vm)) {
             new = new || strstr(inv->ended, vm->uuid) == NULL;
             len += (size_t)snprintf(all + len, sizeof all - len, "%s %s ", vm->uuid, vm->name);
@@ -247,7 +249,8 @@ static bool ask_for_ends(struct inventory *inv, const struct listing *list)
     return new;
 }
 
-/* Says why a VM has ended. False: nothing is known of that, and the inventory tells that it is gone. */
+/* Reports why a VM has stopped. Returns false if the cause is unknown; the inventory then reports the VM
+ * as absent. */
 static bool tell_end(struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     const struct listed_vm *end = listing_ended(list, vm->uuid);
@@ -270,8 +273,8 @@ static bool tell_end(struct inventory *inv, const struct listing *list, const st
 }
 
 /*
- * libvirt has it, and does not know that it is the cluster's: it was started without clusterd, or would be by
- * libvirt when this host boots (C3, S1). That is looked at in each inventory, so what fails is tried again.
+ * Takes over a cluster VM that was started without clusterd, or that libvirt could start by autostart or
+ * from its own definition (C3, S1). Every inventory checks this, so a failure is retried.
  */
 static void adopt(struct inventory *inv, const struct vm *vm)
 {
@@ -300,14 +303,16 @@ static const char *word(const struct inventory *inv, const struct listing *list,
                                                                         : obs_key(obs);
 }
 
-/* Neither the state nor libvirt has it on this node, which is true of most VMs in a large cluster. */
+/* Returns true if neither the state nor libvirt has the VM on this node, as for most VMs in a large
+ * cluster. */
 static bool is_elsewhere(const struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     return ((vm_claim_set(vm) | vm->unseen) & NODE_BIT(inv->base->cfg.self)) == 0 && vm->copy == NULL &&
            !listing_has(list, vm->uuid);
 }
 
-/* Adds what is not absent to e. *differs: the state says something else; *open: something is unknown. */
+/* Adds the VMs that are not absent to e. Sets *differs if the state disagrees with the inventory, and
+ * *open if some VM's state is unknown. */
 static int gather(struct inventory *inv, const struct listing *list, struct event *e, bool *differs,
                   bool *open)
 {
@@ -345,13 +350,14 @@ static int gather(struct inventory *inv, const struct listing *list, struct even
             adopt(inv, vm);
         }
         if (vm->changed > inv->index && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
-            ask_for_new_vm(inv, true); /* a command came in between, and its start waits for this word (C1) */
+            ask_for_new_vm(inv,
+                           true); /* the VM changed meanwhile, and its start waits for this report (C1) */
         } else if (obs == OBS_UNKNOWN) {
             *open = true;
-        } else if (copies || /* D3: an agent that outlived its job has ended */
+        } else if (copies || /* an agent that outlived its job has exited (D3) */
                    obs != (c != NULL ? c->obs : OBS_ABSENT) ||
                    (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0 ||
-                   (c != NULL && c->arrived != 0)) { /* L1: known to be there only by our word */
+                   (c != NULL && c->arrived != 0)) { /* only this report can confirm the arrival (L1) */
             *differs = true;
         }
     }
@@ -394,9 +400,9 @@ static void report(struct inventory *inv, const struct listing *list)
 }
 
 /*
- * N1: a node that is back waits for the end of the fence agent that an earlier daemon of this one had begun.
- * That is known without libvirt, which may never answer: an inventory that is not complete says nothing of
- * VMs.
+ * Reports that an earlier daemon's fence agent has exited, because a returning node waits for that (N1).
+ * This must work even if libvirt never responds, so it sends an incomplete inventory, which says nothing
+ * about VMs.
  */
 static void report_fences(struct inventory *inv)
 {
@@ -422,7 +428,8 @@ static void report_fences(struct inventory *inv)
     event_fini(&e);
 }
 
-/* Where libvirt does not answer the agent fails, and says what QEMU processes there are all the same (S2). */
+/* If libvirt is unreachable, the agent fails but still lists the QEMU processes, which self-fencing needs
+ * (S2). */
 static int read_output(const struct run_result *res, struct listing *list, struct err *err)
 {
     static const char dead[] = "libvirt: unreachable\n";
@@ -443,7 +450,7 @@ int inventory_done(struct inventory *inv, const struct run_result *res, struct l
     if (rc != 0 || res->code != 0) {
         base_log(inv->base, LOG_L_WARNING, "VM inventory failed: %s", err.msg[0] ? err.msg : res->reason);
     }
-    /* libvirt restarts: unknown, not absent */
+    /* While libvirt restarts, its VMs are unknown, not absent. */
     inv->failed = rc != 0 || !found->reachable;
     return rc;
 }
@@ -467,8 +474,8 @@ void inventory_adopted(struct inventory *inv, struct run *r, const struct run_re
     run_free(inv->runs, r);
 }
 
-/* REQ-F7: one that ran before it was added is to be compared with its definition, for who has added it waits.
- */
+/* Returns true if a VM that was already running when added has not been compared with its definition yet.
+ * `vm add` waits for that comparison (REQ-F7). */
 static bool has_found(const struct inventory *inv)
 {
     unsigned n;
@@ -487,7 +494,7 @@ void inventory_applied(struct inventory *inv, const struct event *e, const struc
     if (e->kind == EV_INVENTORY && e->node == inv->base->cfg.self && a->rc == 0 && has_found(inv)) {
         inventory_ask(inv, true);
     } else if (e->kind == EV_INVENTORY && a->rc == 0 && inventory_owed(inv)) {
-        ask_for_new_vm(inv, false); /* it came too late to say that the VM does not run here */
+        ask_for_new_vm(inv, false); /* the report predates the new VM, so another is needed */
     }
     if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_QUORUM_FORCED) && a->rc == 0) {
         ask_for_new_vm(inv, true);

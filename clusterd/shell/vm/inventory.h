@@ -1,4 +1,7 @@
-/* inventory.h - C3: this node looks which VMs it has, and says so where the state has something else. */
+/*
+ * inventory.h - lists the VMs on this host, and reports the list to the cluster when it differs from the
+ * state (C3).
+ */
 #ifndef CLUSTERD_SHELL_INVENTORY_H
 #define CLUSTERD_SHELL_INVENTORY_H
 
@@ -15,28 +18,29 @@ struct inventory {
     struct follow *follow;
     struct firmware *firmware;
     struct writes *writes;
-    bool again;        /* another one is wanted */
-    bool deferred;     /* another one is wanted when the addition of many VMs is over */
-    bool failed;       /* the last one: libvirt does not answer */
-    uint64_t asked_ms; /* since when it is wanted; 0: at once */
+    bool again;        /* another inventory is requested */
+    bool deferred;     /* an inventory is requested for when a bulk addition of VMs ends */
+    bool failed;       /* the last inventory failed, as when libvirt does not respond */
+    uint64_t asked_ms; /* when it was requested; 0 means immediately */
     uint64_t index, term, due_ms, last_ms;
     uint32_t pause_ms;
-    bool ends_vms;                   /* some were ended for want of quorum since the last one (S2) */
-    char ended[EVENT_VALUE_MAX + 1]; /* "UUID NAME …": the next one is to tell how these VMs ended */
+    bool ends_vms;                   /* VMs were stopped for lack of quorum since the last report (S2) */
+    char ended[EVENT_VALUE_MAX + 1]; /* "UUID NAME …" of VMs whose cause of stopping is to be queried */
 };
 
 void inventory_consider(struct inventory *inv);
 uint64_t inventory_next_ms(const struct inventory *inv);
 void inventory_start(struct inventory *inv);
-/* One is wanted before its interval has passed; at once when somebody waits for it, else soon. */
+/* Requests an inventory before the regular interval: immediately if `at_once`, otherwise soon. */
 void inventory_ask(struct inventory *inv, bool at_once);
-/* C1: a VM was added that may run here already, and this node has not said so yet. */
+/* Returns true if this node has not yet reported whether it runs some newly added VM (C1). */
 bool inventory_owed(const struct inventory *inv);
-/* Reads what it says; 0, or why it says nothing. The caller ends *list. */
+/* Parses the agent's output into *list. Returns 0 or an error code. The caller frees *list with
+ * listing_fini(). */
 int inventory_done(struct inventory *inv, const struct run_result *res, struct listing *list);
-/* Reports what inventory_done() has read. */
+/* Reports the list from inventory_done() to the cluster, if needed. */
 void inventory_report(struct inventory *inv, const struct listing *list);
-/* A VM was taken over from libvirt, or could not be. */
+/* Handles the result of taking a VM over from libvirt. */
 void inventory_adopted(struct inventory *inv, struct run *r, const struct run_result *res);
 void inventory_applied(struct inventory *inv, const struct event *e, const struct applied *a);
 

@@ -17,7 +17,8 @@ static void report(struct libvirt_watch *w, enum libvirt_health health, const ch
     }
 }
 
-/* A restart aborts such a job, and can crash a VM in post-copy. If libvirtd hangs, the job times out. */
+/* Returns a migration or copy job that involves this node, or NULL. Restarting libvirtd would abort it,
+ * and can crash a VM in post-copy. If libvirtd hangs, the job times out anyway. */
 static const struct job *transfer_here(const struct libvirt_watch *w)
 {
     const struct state *st = w->replica->st;
@@ -81,7 +82,8 @@ static uint64_t next_ms(const void *module)
     return w->check_ms != 0 ? w->check_ms : NEVER;
 }
 
-/* Turns the program's verdict (agents/host/host.h) into the node's report. `text` has the program's. */
+/* Converts the `host` program's verdict (agents/host/host.h) into the health to report. `text` holds the
+ * program's explanation, and may be replaced. */
 static enum libvirt_health judge(const struct libvirt_watch *w, const char *verdict, char text[TEXT_SIZE])
 {
     if (strcmp(verdict, "ok") == 0 || strcmp(verdict, "restarted") == 0) {
@@ -91,7 +93,7 @@ static enum libvirt_health judge(const struct libvirt_watch *w, const char *verd
         text_format(text, TEXT_SIZE, "libvirtd is hung, but is not restarted while %.200s", w->held);
         return LIBVIRT_LEFT_ALONE;
     }
-    if (strcmp(verdict, "hung") == 0 && !w->restarted) { /* N6: no fencing without a restart */
+    if (strcmp(verdict, "hung") == 0 && !w->restarted) { /* no fencing without a restart first (N6) */
         text_format(text, TEXT_SIZE,
                     "libvirtd is hung; an attempt to restart it gave no result and is repeated");
         return LIBVIRT_LEFT_ALONE;

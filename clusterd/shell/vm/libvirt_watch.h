@@ -8,7 +8,7 @@
 #include "shell/vm/inventory.h"
 #include "shell/host/probe.h"
 
-#define LIBVIRT_RESTART_PAUSE_MS 600000 /* between two restarts */
+#define LIBVIRT_RESTART_PAUSE_MS 600000 /* minimum interval between restarts */
 
 struct libvirt_watch {
     struct base *base;
@@ -16,11 +16,11 @@ struct libvirt_watch {
     struct proposals *proposals;
     struct runs *runs;
     struct inventory *inventory;
-    uint64_t check_ms;    /* of the next check; 0: the last inventory succeeded */
-    uint64_t restart_ms;  /* no restart before this time */
+    uint64_t check_ms;    /* time of the next check; 0 if the last inventory succeeded */
+    uint64_t restart_ms;  /* earliest time of the next restart */
     bool restarted;       /* the check that set restart_ms is known to have restarted libvirtd */
-    bool may_restart;     /* of the running check */
-    char held[TEXT_SIZE]; /* why the running check must leave libvirtd alone; empty: no such reason */
+    bool may_restart;     /* the running check may restart libvirtd */
+    char held[TEXT_SIZE]; /* why the running check must not restart libvirtd; may be empty */
 };
 
 extern const struct probe libvirt_watch_probe;

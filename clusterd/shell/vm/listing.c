@@ -86,7 +86,7 @@ bool listing_autostart(const struct listing *list, const char *uuid)
     return vm != NULL && vm->autostart;
 }
 
-/* The next word of [*at, end), ended by a blank or the end; false when there is none. */
+/* Finds the next space-separated word in [*at, end). Returns false if there is none. */
 static bool word(const char **at, const char *end, const char **w, size_t *len)
 {
     while (*at < end && **at == ' ') {
@@ -120,7 +120,7 @@ static bool uuid_valid(const char *w, size_t len)
     return true;
 }
 
-/* Digits only, at most nine. */
+/* Parses a decimal number of at most nine digits. */
 static bool number(const char *w, size_t len, unsigned *out)
 {
     *out = 0;
@@ -133,7 +133,7 @@ static bool number(const char *w, size_t len, unsigned *out)
     return len > 0;
 }
 
-/* The agents' words beyond our own. What is on its way to another state is unknown until it is there. */
+/* Parses a VM state. The agent's transitional states, such as "starting", map to OBS_UNKNOWN. */
 static bool parse_state(const char *w, size_t len, enum obs_state *obs)
 {
     static const char *const passing[] = {"unknown", "starting", "saving", "stopping"};
@@ -150,7 +150,7 @@ static bool parse_state(const char *w, size_t len, enum obs_state *obs)
             return true;
         }
     }
-    *obs = OBS_PAUSED; /* a crashed guest whose QEMU was kept: its memory is there, nothing runs */
+    *obs = OBS_PAUSED; /* a crashed guest whose QEMU was kept has memory, but does not run */
     return word_is(w, len, "crashed");
 }
 
@@ -166,7 +166,8 @@ static bool hex(const char *w, size_t len, uint64_t *out)
     return true;
 }
 
-/* What stands as %XX becomes the byte again. Owned by the caller; NULL: no such text, or out of memory. */
+/* Decodes %XX escapes. The caller frees the result. Returns NULL for an invalid escape, or if memory runs
+ * out. */
 static char *unescape(const char *w, size_t len)
 {
     char *text = malloc(len + 1);
@@ -190,7 +191,7 @@ static char *unescape(const char *w, size_t len)
     return text;
 }
 
-/* Why it has ended: "cause=WORD", "why=TEXT". */
+/* Parses the cause of a stop: "cause=WORD" or "why=TEXT". */
 static bool parse_end(const char *w, size_t len, struct listed_vm *vm)
 {
     if (len > 6 && len - 6 < sizeof vm->cause && memcmp(w, "cause=", 6) == 0) {
@@ -205,7 +206,7 @@ static bool parse_end(const char *w, size_t len, struct listed_vm *vm)
     return false;
 }
 
-/* The words at an inventory line's end, each of which may be there. */
+/* Parses the optional words at the end of a VM's line. */
 static bool parse_marks(const char *at, const char *end, struct listed_vm *vm)
 {
     const char *w;
@@ -234,7 +235,8 @@ static bool starts(const char *line, const char *end, const char *with)
     return (size_t)(end - line) >= len && memcmp(line, with, len) == 0;
 }
 
-/* "UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD why=TEXT]" */
+/* Parses "UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD
+ * why=TEXT]". */
 static bool parse_vm(const char *at, const char *end, struct listed_vm *vm)
 {
     const char *w;
@@ -267,7 +269,7 @@ static bool parse_vm(const char *at, const char *end, struct listed_vm *vm)
         return false;
     }
     if (word_is(w, len, "lock=held")) {
-        vm->obs = OBS_UNKNOWN; /* C3: an agent that outlived its clusterd is at work on it */
+        vm->obs = OBS_UNKNOWN; /* an agent, possibly of an earlier clusterd, is working on it (C3) */
         return true;
     }
     return word_is(w, len, "lock=free");
@@ -295,7 +297,8 @@ static bool parse_line(struct listing *list, unsigned *cap, const char *line, co
         *cap = more;
     }
     memset(&list->vm[list->n], 0, sizeof list->vm[0]);
-    return parse_vm(line + 3, end, &list->vm[list->n++]); /* counted in any case: it may own a text */
+    return parse_vm(line + 3, end,
+                    &list->vm[list->n++]); /* counted even on failure, so that its text is freed */
 }
 
 static bool parse(const char *text, struct listing *list, unsigned *lines)
@@ -306,7 +309,7 @@ static bool parse(const char *text, struct listing *list, unsigned *lines)
     for (const char *line = text; *line != '\0';) {
         const char *end = strchr(line, '\n');
 
-        if (end == NULL || ended) { /* cut, or something behind the end */
+        if (end == NULL || ended) { /* truncated output, or text after the "end" line */
             return false;
         }
         if (++*lines > 1) {

@@ -1,4 +1,4 @@
-/* listing.h - which VMs are on this host, as the agent's `inventory` prints it. */
+/* listing.h - parses the list of this host's VMs that the agent's `inventory` action prints. */
 #ifndef CLUSTERD_SHELL_LISTING_H
 #define CLUSTERD_SHELL_LISTING_H
 
@@ -7,43 +7,45 @@
 
 struct listed_vm {
     char uuid[40];
-    enum obs_state obs; /* locked ones are unknown already (C3) */
-    uint64_t rev;       /* another one when it may have been changed; 0: not told */
-    bool marked;        /* clusterd has started it; told only when asked for (S2) */
-    bool shut_down;     /* absent, since its guest has shut itself down; told only when asked for */
-    bool suspended;     /* it stands paused because somebody has suspended it by hand */
-    bool halted;        /* W5: … or clusterd has paused it itself, for want of a quorum */
-    bool autostart;     /* libvirt would start it at this host's boot, whether it runs now or not */
-    bool defined;       /* it is off, and libvirt has a definition of it; told only when asked for */
-    /* Absent, and why: told only when asked for; empty: not known, or a job of ours was the reason. */
+    enum obs_state obs; /* OBS_UNKNOWN if an agent holds the VM's lock (C3) */
+    uint64_t rev;       /* changes whenever the VM may have changed; 0 if not listed */
+    bool marked;        /* started by clusterd; listed only on request (S2) */
+    bool shut_down;     /* absent after a guest shutdown; listed only on request */
+    bool suspended;     /* paused manually by an administrator */
+    bool halted;        /* paused by clusterd for lack of quorum (W5) */
+    bool autostart;     /* libvirt would start the VM when this host boots */
+    bool defined;       /* off, but defined in libvirt; listed only on request */
+    /* Why an absent VM stopped; listed only on request. Empty if the cause is unknown or a cluster job
+     * stopped it. */
     char cause[NAME_SIZE];
-    char *why; /* owned; NULL with no cause */
+    char *why; /* owned; NULL if there is no cause */
 };
 
 struct listing {
-    bool reachable; /* libvirt answers */
+    bool reachable; /* libvirt responds */
     unsigned n;
     struct listed_vm *vm; /* owned; sorted by uuid */
 };
 
-/* Parses the agent's output, which is untrusted. 0, RC_BAD_INPUT with the line, or RC_NO_MEMORY; *out is
- * empty unless 0. */
+/* Parses the agent's untrusted output. Returns 0, RC_BAD_INPUT (err names the line) or RC_NO_MEMORY. *out
+ * is empty after a failure. */
 int listing_parse(const char *text, struct listing *out, struct err *err);
 void listing_fini(struct listing *list);
 bool listing_has(const struct listing *list, const char *uuid);
-/* OBS_ABSENT when it is not listed. */
+/* Returns OBS_ABSENT for a VM that is not listed. */
 enum obs_state listing_obs(const struct listing *list, const char *uuid);
-/* It is absent because its guest has shut itself down. */
+/* Returns true if the VM is absent because its guest shut down. */
 bool listing_shut_down(const struct listing *list, const char *uuid);
-/* It stands paused because somebody has suspended it by hand. */
+/* Returns true if an administrator has paused the VM manually. */
 bool listing_suspended(const struct listing *list, const char *uuid);
-/* W5: clusterd has paused it here, for want of a quorum. */
+/* Returns true if clusterd has paused the VM for lack of quorum (W5). */
 bool listing_halted(const struct listing *list, const char *uuid);
-/* The one that is absent and whose cause is known, or NULL. */
+/* Returns the VM's entry if it is absent and the cause is known, otherwise NULL. */
 const struct listed_vm *listing_ended(const struct listing *list, const char *uuid);
-/* S1: libvirt would start it by itself. */
+/* Returns true if libvirt's autostart is enabled for the VM (S1). */
 bool listing_autostart(const struct listing *list, const char *uuid);
-/* S1: it is off, and anybody could have libvirt start it. */
+/* Returns true if the VM is off but defined in libvirt, so that it could be started outside the cluster
+ * (S1). */
 bool listing_defined(const struct listing *list, const char *uuid);
 
 #endif

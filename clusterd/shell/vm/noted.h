@@ -1,6 +1,4 @@
-/*
- * noted.h - what a module has noted of some of the VMs on this host: a number for each, by UUID.
- */
+/* noted.h - a small map from VM UUID to a nonzero number, in which modules keep per-VM records. */
 #ifndef CLUSTERD_SHELL_NOTED_H
 #define CLUSTERD_SHELL_NOTED_H
 
@@ -15,9 +13,9 @@ struct noted {
 };
 
 void noted_fini(struct noted *n);
-/* 0: nothing. */
+/* Returns 0 if the VM has no entry. */
 uint64_t noted_get(const struct noted *n, const char *uuid);
-/* Out of memory, nothing is noted. */
+/* Sets the VM's value. Does nothing if memory runs out. */
 void noted_put(struct noted *n, const char *uuid, uint64_t value);
 void noted_drop(struct noted *n, const char *uuid);
 

@@ -8,14 +8,14 @@
 #include "shell/run/agent_output.h"
 
 #define LOOK_MS     60000
-#define HASH_MS     600000 /* the checksum of a large file takes its time */
+#define HASH_MS     600000 /* the agent's timeout, long enough to checksum a large file */
 #define BATCH_MIN   8
-#define BATCH_MS    60000                           /* what takes longer is checked singly */
-#define HUNG_MS     60000                           /* an older agent no longer holds up other checks */
-#define BATCH_UUID  "00000000-0000-0000-0000-%012u" /* names the file with its definitions */
-#define AGENTS_MAX  8                               /* including those that hang */
+#define BATCH_MS    60000 /* a batch's timeout; slower VMs are then checked singly */
+#define HUNG_MS     60000 /* an agent that runs longer no longer delays other checks */
+#define BATCH_UUID  "00000000-0000-0000-0000-%012u" /* names the file that holds a batch's definitions */
+#define AGENTS_MAX  8                               /* including hung agents */
 #define SLOW_ROUNDS 10
-#define FORGOTTEN   2 /* in `known`, whose keys are odd */
+#define FORGOTTEN   2 /* marks a deleted slot in `known`, whose real keys are odd */
 
 static void places_fini(void *module)
 {
@@ -26,7 +26,7 @@ static void places_fini(void *module)
     bridges_fini(&p->bridges);
 }
 
-/* ---- which definitions were looked at ---- */
+/* ---- the set of checked definitions ---- */
 
 static uint64_t *slot(const struct places *p, uint64_t key)
 {
@@ -48,7 +48,7 @@ static bool is_known(const struct places *p, const struct vm *vm)
     return p->known_cap > 0 && *slot(p, key_of(vm)) != 0;
 }
 
-/* Those of definitions that are gone go when it grows. */
+/* Marks the VM's definition as checked. Entries for obsolete definitions are dropped when the table grows. */
 static void know(struct places *p, const struct vm *vm)
 {
     struct places more = {.known_cap = 64};
@@ -59,7 +59,7 @@ static void know(struct places *p, const struct vm *vm)
         }
         more.known = calloc(more.known_cap, sizeof *more.known);
         if (more.known == NULL) {
-            return; /* it is looked at again */
+            return; /* the VM will be checked again */
         }
         for (unsigned i = 0; i < p->replica->st->vms; i++) {
             const struct vm *other = p->replica->st->vm[i];
@@ -80,7 +80,8 @@ static void know(struct places *p, const struct vm *vm)
     }
 }
 
-/* The VM may get a definition that it had before, and what the nodes said about that one is gone. */
+/* Removes a definition from the set. A VM may return to an earlier definition, for which the nodes'
+ * reports are gone. */
 static void forget(struct places *p, struct hash definition)
 {
     uint64_t *known = p->known_cap > 0 ? slot(p, definition.lo | 1) : NULL;
@@ -90,20 +91,20 @@ static void forget(struct places *p, struct hash definition)
     }
 }
 
-/* ---- looking ---- */
+/* ---- checking ---- */
 
-/* For a VM that is not in the list yet. */
+/* Queues a VM that is known not to be queued yet. */
 static void append_due(struct places *p, const struct vm *vm)
 {
     if (vm->abroad == ABROAD_COMES) {
-        return; /* its disks are still to come */
+        return; /* its disks have not arrived yet */
     }
     if (p->dues == p->cap) {
         unsigned cap = p->cap > 0 ? 2 * p->cap : 16;
         char(*due)[40] = realloc(p->due, cap * sizeof *due);
 
         if (due == NULL) {
-            return; /* the next start says what is missing */
+            return; /* the VM's next start reports anything missing */
         }
         p->due = due;
         p->cap = cap;
@@ -121,7 +122,8 @@ static void add_due(struct places *p, const struct vm *vm)
     append_due(p, vm);
 }
 
-/* VMs that a missing feature keeps off this node go last, because the list is taken from its end. */
+/* Queues all VMs. Those that a missing feature keeps off this node are appended last, so that they are
+ * checked first. */
 static void make_all_due(struct places *p)
 {
     const struct state *st = p->replica->st;
@@ -153,8 +155,8 @@ static void look(struct places *p, const struct vm *vm)
     run_vm_look(p->runs, r, vm, &spec, &param);
 }
 
-/* Every node checks every VM. With an agent for each, 8,000 new VMs would cost 64 nodes half a million
- * processes. */
+/* Checks many VMs with one agent. Every node checks every VM, so with one agent each, 8,000 new VMs on 64
+ * nodes would need half a million processes. */
 static void look_at_batch(struct places *p, struct places_batch *b)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "needs-many", .timeout_ms = BATCH_MS};
@@ -234,7 +236,8 @@ static bool may_start_agent(const struct places *p)
     return recent < PLACES_AT_ONCE && all < AGENTS_MAX;
 }
 
-/* What was there before this daemon was looked at by the one before, unless something of it is a host's. */
+/* At startup, marks all existing definitions as checked by the previous daemon. VMs with host dependencies
+ * are still checked periodically. */
 static void begin(struct places *p)
 {
     if (!p->began) {
@@ -259,8 +262,9 @@ static bool is_tied_by_more_than_features(const struct state *st, const struct v
     return false;
 }
 
-/* Two cases can affect thousands of VMs, and are checked seldom. Block devices that are the same everywhere
- * are checked at each start anyway, and missing features whenever this host's offers change. */
+/* Returns true if the VM is due in this periodic round. Two cases can affect thousands of VMs, and are
+ * checked rarely: block devices that are the same on all hosts (checked at each start anyway), and missing
+ * features (checked whenever this host's features change). */
 static bool is_its_round(const struct places *p, const struct vm *vm)
 {
     const struct state *st = p->replica->st;
@@ -284,7 +288,7 @@ static void places_consider(void *module)
     const struct state *st = p->replica->st;
 
     begin(p);
-    bridges_look(&p->bridges, p->base, st, has_changed, p); /* REQ-L10 */
+    bridges_look(&p->bridges, p->base, st, has_changed, p); /* recheck VMs whose networks changed (REQ-L10) */
     for (unsigned i = 0; p->base->now >= p->look_ms && i < st->vms; i++) {
         if (is_its_round(p, st->vm[i])) {
             add_due(p, st->vm[i]);
@@ -310,7 +314,7 @@ static uint64_t places_next_ms(const void *module)
     return added_ms != 0 && added_ms < next ? added_ms : next;
 }
 
-/* An entry was applied: definitions that it has changed are looked at. */
+/* Queues the VMs whose definitions the applied entry has changed. */
 static void places_applied(void *module, const struct event *e)
 {
     struct places *p = module;
@@ -328,12 +332,13 @@ static void places_applied(void *module, const struct event *e)
             forget(p, vm->next->xml_hash);
         }
         if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_CMD_VM_EDIT ||
-             (e->kind == EV_VM_DISKS && vm_device(st, vm) != NULL)) && /* it may return to an earlier disk */
+             (e->kind == EV_VM_DISKS &&
+              vm_device(st, vm) != NULL)) && /* the VM may return to an earlier disk */
             strcmp(e->subject, vm->name) == 0) {
             forget(p, vm->xml_hash);
         }
         if (!is_known(p, vm) && vm->abroad != ABROAD_COMES) {
-            know(p, vm); /* every node's inventory touches a new VM, and must not search the list again */
+            know(p, vm); /* mark it now, so that later entries need not search the queue again */
             add_due(p, vm);
         }
     }
@@ -346,9 +351,9 @@ void places_doubt(struct places *p, const struct vm *vm)
     }
 }
 
-/* ---- what was seen ---- */
+/* ---- results ---- */
 
-/* Fills e from what the agent has printed. False: it has not said all. */
+/* Fills e from the agent's output. Returns false if the output is incomplete. */
 static bool read_output(const struct run_result *res, unsigned level, struct event *e)
 {
     char lacks[TEXT_SIZE] = "", value[TEXT_SIZE];
@@ -362,8 +367,8 @@ static bool read_output(const struct run_result *res, unsigned level, struct eve
     return whole && rc == 0 && output_copy(res->output, TO_HOST, level, e) == 0;
 }
 
-/* Nodes below level 7 word this reason differently. Keep the stored text, or old and new nodes would
- * overwrite each other's in every round. False: out of memory. */
+/* Nodes below level 7 word the "fixed" reason differently. This keeps the stored text, or old and new
+ * nodes would overwrite each other's in every round. Returns false if memory runs out. */
 static bool keep_fixed_text(const struct state *st, const struct vm *vm, struct event *e)
 {
     for (unsigned i = 0; st->level < 7 && vm->fixed[0] != '\0' && i < e->kvs; i++) {
@@ -380,7 +385,8 @@ static bool keep_fixed_text(const struct state *st, const struct vm *vm, struct 
     return true;
 }
 
-/* The cluster waits for what each node says of a new VM's block devices (D1, L2). */
+/* Reports a failed check, because the cluster waits for each node's report on a new VM's block devices
+ * (D1, L2). */
 static void tell_unknown(struct places *p, const struct vm *vm, const char *reason)
 {
     char text[TEXT_SIZE];
@@ -397,14 +403,14 @@ static void tell_unknown(struct places *p, const struct vm *vm, const char *reas
     }
 }
 
-/* xml_hash: of the definition that the agent was given. */
+/* `xml_hash` identifies the definition that the agent checked. */
 static void take_result(struct places *p, const struct run *r, const struct vm *vm, struct hash xml_hash,
                         const struct run_result *res)
 {
     struct event e;
 
     if (vm == NULL || !hash_eq(vm->xml_hash, xml_hash) || r->cancelled) {
-        return; /* it is another one by now, and was looked at as such */
+        return; /* a changed definition gets its own check */
     }
     event_init(&e, EV_VM_HOST);
     e.node = p->base->cfg.self;
@@ -425,7 +431,8 @@ static void take_result(struct places *p, const struct run *r, const struct vm *
     event_fini(&e);
 }
 
-/* The lines between "vm: UUID" and the next such line, if they are complete. The caller frees them. */
+/* Returns the output from "vm: UUID" up to the next such line, or NULL if it is missing or incomplete. The
+ * caller frees it. */
 static char *section_of(const char *output, const char *uuid)
 {
     char head[64], end[32], *section;
@@ -445,7 +452,8 @@ static char *section_of(const char *output, const char *uuid)
     return section;
 }
 
-/* A VM without a result gets an agent of its own, which has more time and reports why it fails. */
+/* Handles a batch's results. A VM without a result gets its own agent, which has more time and reports why
+ * it fails. */
 static void take_batch(struct places *p, struct places_batch *b, const struct run_result *res)
 {
     for (unsigned i = 0; i < b->n && !b->run->cancelled; i++) {

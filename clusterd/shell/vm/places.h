@@ -1,11 +1,10 @@
 /*
- * places.h - what VMs take from this host: files on no volume, folders, devices (D1). Only a node knows where
- * the names of a definition lead, and it may change.
+ * places.h - checks the VMs' host dependencies: files outside volumes, directories and devices (D1). Only
+ * each host knows what a definition's paths refer to there, and that can change.
  *
- * Each node looks at a VM when it is added, and when its definition has changed; at those that do take
- * something from a host once a minute; when a bridge or a network that it names comes or goes here; and when
- * this host's offers change (processors.h). What is new becomes a fact. If many VMs are due, one agent checks
- * a batch of them.
+ * A node checks a VM when it is added or its definition changes, when one of its networks appears or
+ * disappears, and when this host's features change (processors.h). VMs with host dependencies are also
+ * checked once a minute. Changes are proposed. If many VMs are due, one agent checks a batch of them.
  */
 #ifndef CLUSTERD_SHELL_PLACES_H
 #define CLUSTERD_SHELL_PLACES_H
@@ -13,11 +12,11 @@
 #include "shell/host/bridges.h"
 #include "shell/host/probe.h"
 
-#define PLACES_AT_ONCE 2 /* agents; they are in nobody's way */
+#define PLACES_AT_ONCE 2 /* simultaneous agents, which do not block other work */
 
 /* The VMs that one agent checks, when many are due. */
 struct places_batch {
-    const struct run *run; /* NULL: unused */
+    const struct run *run; /* NULL if this batch is unused */
     unsigned n;
     struct {
         char uuid[40];
@@ -30,21 +29,21 @@ struct places {
     struct replica *replica;
     struct proposals *proposals;
     struct runs *runs;
-    uint64_t look_ms; /* the next look at those that are known to take something */
-    unsigned rounds;  /* of such looks so far */
-    char (*due)[40];  /* owned: UUIDs of VMs that are to be looked at now */
+    uint64_t look_ms; /* the next periodic check of VMs with host dependencies */
+    unsigned rounds;  /* number of periodic checks so far */
+    char (*due)[40];  /* owned; UUIDs of the VMs waiting to be checked */
     unsigned dues, cap;
-    uint64_t *known; /* owned: a set of the definitions that were looked at, by their hashes; 0: free */
+    uint64_t *known; /* owned; hash set of the definitions already checked; 0 is a free slot */
     unsigned knowns, known_cap;
     struct places_batch batch[PLACES_AT_ONCE];
-    unsigned singly; /* a batch has left out so many VMs, which now get an agent each */
+    unsigned singly; /* VMs that a batch failed to check, which now get an agent each */
     struct bridges bridges;
-    bool began; /* the definitions that this daemon found at its start are in it */
+    bool began; /* `known` has the definitions that existed at startup */
 };
 
 extern const struct probe places_probe;
 
-/* The VM could not be started here: is all of it still there? */
+/* Checks the VM's host dependencies again, after it failed to start here. */
 void places_doubt(struct places *p, const struct vm *vm);
 
 #endif

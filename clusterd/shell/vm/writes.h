@@ -1,9 +1,9 @@
 /*
- * writes.h - what a VM has written may be in this host's page cache when its QEMU is gone (C4).
+ * writes.h - flushes a VM's writes that remain in this host's page cache after its QEMU has exited (C4).
  *
- * Disks that bypass the cache leave nothing there. A VM that was started without the cluster, or whose owner
- * has chosen the cache, is called absent only once an agent has synced its images: before that another host
- * would start it without its last writes, and this one would write them over newer ones later.
+ * Disks that bypass the cache need no flush. A VM that was started outside the cluster, or is configured
+ * to use the cache, is reported as absent only after an agent has synced its images. Otherwise another
+ * host could start it without its last writes, and this host would later write them over newer data.
  */
 #ifndef CLUSTERD_SHELL_WRITES_H
 #define CLUSTERD_SHELL_WRITES_H
@@ -15,20 +15,20 @@ struct writes {
     struct base *base;
     struct replica *replica;
     struct runs *runs;
-    /* Of each VM whose images were synced since its QEMU ended: the entry of the claim that it had here. */
+    /* For each VM whose images were synced after its QEMU exited: the index of its claim on this node. */
     struct noted synced;
 };
 
 void writes_fini(struct writes *w);
-/* It has a claim here, and may have left something in the cache. */
+/* Returns true if the VM has a claim here and may have unflushed writes. */
 bool writes_are_left(const struct writes *w, const struct vm *vm);
-/* Syncs its images for r, a run that waits for it. 0, or nothing was begun. */
+/* Starts syncing the VM's images as run r. Returns 0 if the agent was started. */
 int writes_sync(struct writes *w, struct run *r, const struct vm *vm);
-/* The same for nobody, if it is not under way already. */
+/* Starts a background sync, unless an agent is already working on the VM. */
 void writes_consider(struct writes *w, const struct vm *vm);
-/* The agent has ended: true when all is on the volumes. */
+/* Handles the agent's result. Returns true if all writes have reached the volumes. */
 bool writes_synced(struct writes *w, const struct run *r, const struct run_result *res);
-/* It is here again, and writes. */
+/* Discards the record of a sync, because the VM exists here again and may write. */
 void writes_forget(struct writes *w, const char *uuid);
 
 #endif
