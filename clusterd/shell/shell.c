@@ -1,11 +1,11 @@
-/* shell.c - the shell as a whole: its modules are put together, and do in turns whatever can be done now. */
+/* shell.c - connects the shell's modules, and runs the loop in which each module does its pending work. */
 #include "shell/shell.h"
 #include "shell/shell_impl.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-#define TURNS_MAX 1000 /* of the loop in one call: then the caller comes again */
+#define TURNS_MAX 1000 /* loop iterations per call; the rest waits for the next call */
 
 /* ---- probes ---- */
 
@@ -13,7 +13,7 @@ enum probe_stage { BEFORE_INVENTORY, AFTER_INVENTORY };
 
 static const struct probe_row {
     const struct probe *probe;
-    size_t offset; /* of its struct in the shell */
+    size_t offset; /* of the probe's struct within struct shell */
     enum probe_stage stage;
 } probes[] = {
     {&places_probe, offsetof(struct shell, places), BEFORE_INVENTORY},
@@ -81,7 +81,7 @@ static void probes_fini(struct shell *sh)
     }
 }
 
-/* ---- what the journal brings is of interest to the modules above it ---- */
+/* ---- passing journal changes to the modules ---- */
 
 static void on_applied(void *ctx, const struct event *e, const struct applied *a)
 {
@@ -123,14 +123,14 @@ static void on_changed(void *ctx, bool new_term)
     if (new_term) {
         intake_begin(&sh->intake);
         sh->decider.decided = 0;
-        sh->inventory.pause_ms = 0; /* C3: what runs is to be said in each term */
+        sh->inventory.pause_ms = 0; /* each term needs a new inventory (C3) */
     }
     decider_anew(&sh->decider);
 }
 
-/* ---- begin and end ---- */
+/* ---- setup and teardown ---- */
 
-/* Each module is given those below it that it works with: first what knows the cluster and its journal, … */
+/* Connects the lowest layer: the modules for membership and the journal. */
 static void join_journal(struct shell *sh)
 {
     outbox_init(&sh->outbox, &sh->base);
@@ -161,7 +161,7 @@ static void join_journal(struct shell *sh)
                                  .journal_ms = sh->base.now};
 }
 
-/* … then what agrees on facts, and learns them here, … */
+/* Connects the middle layer: the modules that observe this host and propose events. */
 static void join_facts(struct shell *sh)
 {
     sh->digest = (struct digest){.base = &sh->base,
@@ -234,7 +234,7 @@ static void join_facts(struct shell *sh)
                                          .look_ms = NEVER};
 }
 
-/* … then what acts. */
+/* Connects the top layer: the modules that decide and act. */
 static void join_work(struct shell *sh)
 {
     sh->jobs = (struct jobs){.base = &sh->base,
@@ -401,9 +401,8 @@ void shell_settle(struct shell *sh)
         doubt_consider(&sh->doubt);
         digest_consider(&sh->digest);
         pulse_consider(&sh->pulse);
-        watchdog_consider(
-            &sh->watchdog); /* C2: its lease is that of a node with VMs before one is launched */
-        fence_probe_consider(&sh->fence_probe); /* a query gives way before a fence starts */
+        watchdog_consider(&sh->watchdog);       /* arm the watchdog before any VM is started (C2) */
+        fence_probe_consider(&sh->fence_probe); /* cancels its queries before a fence job starts */
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);
         jobs_share_networks(&sh->jobs);

@@ -1,4 +1,7 @@
-/* shell_entry.c - the entry points: what comes in, and what an operator orders. */
+/*
+ * shell_entry.c - the shell's entry points: corosync events, agent results, witness I/O, timers and
+ * operator commands.
+ */
 #include "shell/shell.h"
 #include "shell/run/agent_output.h"
 #include "shell/shell_impl.h"
@@ -36,7 +39,7 @@ void shell_view(struct shell *sh, node_set present, node_set ring, bool quorate,
     shell_settle(sh);
 }
 
-/* False when it makes no sense. */
+/* Dispatches a shell message by type. Returns false if it is malformed. */
 static bool take_message(struct shell *sh, uint32_t from, uint8_t type, struct rd *r)
 {
     const uint8_t *event;
@@ -47,7 +50,7 @@ static bool take_message(struct shell *sh, uint32_t from, uint8_t type, struct r
 
     switch (type) {
     case SHELL_PROPOSE:
-        n = rd_u32(r); /* the coordinator that is meant */
+        n = rd_u32(r); /* the coordinator that it is addressed to */
         event = rd_blob(r, &len);
         if (rd_done(r) && n == sh->base.cfg.self) {
             intake_take(&sh->intake, from, event, len);
@@ -68,7 +71,7 @@ static bool take_message(struct shell *sh, uint32_t from, uint8_t type, struct r
         if (!rd_done(r) || remaining > total) {
             return false;
         }
-        if (from != sh->base.cfg.self) { /* which has it from its agent */
+        if (from != sh->base.cfg.self) { /* the sender already has it from its agent */
             progress_note_bytes(&sh->progress, op, remaining, total, false);
         }
         return true;
@@ -112,7 +115,7 @@ static bool take_message(struct shell *sh, uint32_t from, uint8_t type, struct r
     }
 }
 
-/* A message of ours: parsed here, once; garbage is dropped and counted. */
+/* Handles a message for the shell, as opposed to the journal. Malformed messages are counted and dropped. */
 static void own_message(struct shell *sh, uint32_t from, const void *data, size_t len)
 {
     struct rd r;
@@ -184,9 +187,9 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
     } else {
         own_message(sh, from, data, len);
     }
-    /* S2: each word counts, also where the next one ends the term that it is of. */
+    /* Update the lease after every message, because the next one may end the term (S2). */
     self_stop_consider(&sh->self_stop);
-    if (sh->persist.answers > 0) { /* the store has to be read first: what follows needs it */
+    if (sh->persist.answers > 0) { /* pending disk results must be handled before the next message */
         shell_settle(sh);
     } else {
         sh->driver.unsettled = true;
@@ -196,8 +199,8 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
 
 /* ---- programs ---- */
 
-/* While there is no quorum an inventory tells which VMs are to be ended (S2); what it found is reported then.
- */
+/* Without quorum, the inventory also determines which VMs to stop (S2). It is reported to the cluster
+ * afterwards. */
 static void inventory_over(struct shell *sh, const struct run_result *res)
 {
     struct listing found = {0};
@@ -211,7 +214,7 @@ static void inventory_over(struct shell *sh, const struct run_result *res)
 static void run_done(struct shell *sh, struct run *r, const struct run_result *res)
 {
     if (r->uuid[0] != '\0' && res->started) {
-        /* Before the result, after which the VM may be started anew. */
+        /* Report definition changes before the job's result, which may allow the VM to start again. */
         r->told = follow_told(&sh->follow, r, res->output) == 0 || r->told;
     }
     images_told(&sh->images, r, res);
@@ -245,7 +248,7 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
         break;
     case RUN_FIRMWARE:
         firmware_done(&sh->firmware, r, res);
-        inventory_ask(&sh->inventory, true); /* the VM's first start may wait for this node's word */
+        inventory_ask(&sh->inventory, true); /* the VM's first start may be waiting for this inventory */
         break;
     case RUN_SYNC:
         if (writes_synced(&sh->writes, r, res)) {
@@ -298,7 +301,7 @@ void shell_run_done(struct shell *sh, uint64_t id, const struct run_result *res)
     shell_settle(sh);
 }
 
-/* The agent has done something so that a live migration ends: everybody is told, once. */
+/* Reports to all nodes a step that the agent took to make a live migration converge. */
 static void live_step(struct shell *sh, const struct run *r, const char *text)
 {
     const struct event e = {.kind = EV_VM_STEP, .id = r->job.op};
@@ -311,8 +314,8 @@ static void live_step(struct shell *sh, const struct run *r, const char *text)
     }
 }
 
-/* "0.42 remaining=BYTES total=BYTES dirty=BYTES pass=N"; what follows the fraction may be missing. Or "step:
- * TEXT", of a live migration. */
+/* Parses a progress line: "0.42 remaining=BYTES total=BYTES dirty=BYTES pass=N", where the fields after
+ * the fraction are optional, or "step: TEXT" for a live migration. */
 static void run_progress(struct shell *sh, const struct run *r, const char *text)
 {
     static const char step[] = "step: ";
@@ -416,7 +419,7 @@ static int command(struct shell *sh, uint64_t request, struct event *e, struct e
         return RC_REFUSED;
     }
     if (event_level(e->kind) > sh->replica.st->level) {
-        /* A13: here, not when it is applied: an older node could not even read it. */
+        /* Refuse before proposing, because an older node could not even decode the entry (A13). */
         return refuse_level(err, event_key(e->kind), event_level(e->kind), sh->replica.st->level);
     }
     if (e->kind == EV_CMD_WITNESS_ADD && sh->base.cfg.arbiter) {

@@ -1,15 +1,17 @@
 /*
- * shell_impl.h - all modules of the shell. Only the files at the top of clusterd/shell/ and tests include it.
+ * shell_impl.h - struct shell, which holds all modules. Only tests and the files directly in
+ * clusterd/shell/ include it.
  *
- * The subdirectories, lowest first. Each includes only itself and those before it (tests/includes):
+ * The subdirectories are layers, lowest first. Each may include only its own headers and those of lower
+ * layers (tests/includes):
  *
- *   base        settings, ports, messages to other nodes, the local copy of the state
- *   consensus   drives the journal; leases; proposals
- *   run         starts programs and reads their output
- *   host        periodic checks of this host
- *   vm          periodic checks of this host's VMs
- *   job         carries out jobs, including fencing
- *   cluster     the coordinator's decisions, membership, self-fencing, shutdown
+ * - base: settings, ports, messages to other nodes, the local copy of the state
+ * - consensus: drives the journal; leases; proposals
+ * - run: starts programs and reads their output
+ * - host: periodic checks of this host
+ * - vm: periodic checks of this host's VMs
+ * - job: carries out jobs, including fencing
+ * - cluster: the coordinator's decisions, membership, self-fencing, shutdown
  */
 #ifndef CLUSTERD_SHELL_SHELL_IMPL_H
 #define CLUSTERD_SHELL_SHELL_IMPL_H
@@ -86,15 +88,16 @@ struct shell {
     struct members members;
     struct arbiter arbiter;
     struct departure departure;
-    bool busy;        /* inside; a port that calls back is a programmer's error */
-    uint64_t dropped; /* messages that made no sense */
-    bool newer_said;  /* a message of a newer format was heard (A13) */
+    bool busy;        /* inside an entry point; a port must not call back then */
+    uint64_t dropped; /* number of malformed messages */
+    bool newer_said;  /* the alarm about a newer message format was logged (A13) */
 };
 
-/* An entry point begins, false: nothing is done any more; and ends: does everything that can be done now. */
+/* Each entry point begins with shell_enter(), which returns false if the shell has failed. It ends with
+ * shell_settle(), which lets every module do its pending work. */
 bool shell_enter(struct shell *sh);
 void shell_settle(struct shell *sh);
-/* A program of a probe has ended. */
+/* Passes a program's result to the probe that started it. */
 void shell_probe_done(struct shell *sh, struct run *r, const struct run_result *res);
 
 #endif
