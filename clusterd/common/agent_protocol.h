@@ -351,8 +351,8 @@ enum { META_PARAMS(X) };
 
 /* Where clusterd sends an agent's result. The last three routes copy it into a journal entry. */
 enum result_route {
-    TO_LOG = 0,        /* clusterd does not interpret it */
-    TO_SHELL = 1,      /* code in the shell reads it, as RESULT_key */
+    TO_LOG = 0,        /* logged, but not interpreted */
+    TO_SHELL = 1,      /* read by the shell, as RESULT_key */
     TO_JOB = 2,        /* EV_JOB_RESULT and EV_VOLUME_SEEN, in the order of the list */
     TO_HOST = 4,       /* EV_VM_HOST, in the order of the list */
     TO_DEFINITION = 8, /* the entry with a VM's changed definition: every such line, in the agent's order */
@@ -361,7 +361,7 @@ enum result_route {
 struct result_row {
     const char *key;
     unsigned to;           /* bits of enum result_route */
-    const char *stored_as; /* its key in the journal; NULL: the same */
+    const char *stored_as; /* the key in the journal; NULL: same as `key` */
     /* For TO_JOB and TO_HOST: */
     unsigned level; /* the result is dropped below this feature level (A13) */
     unsigned size;  /* a value that needs more bytes, with its NUL, is dropped; 0: TEXT_SIZE */

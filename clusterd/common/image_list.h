@@ -17,9 +17,8 @@
 #define IMAGE_PATH_SIZE  300         /* so that an escaped entry fits one line of agent output */
 #define IMAGE_RECORD_MAX (32 * 1024) /* bytes recorded for one VM */
 #define IMAGE_RULE       " (D10)"    /* suffix of a start error that an operator can override */
-#define IMAGE_OPEN_MARK                                                                                      \
-    ".clusterd-open" /* suffix of a marker file: a backup or replica has the image open                      \
-                      */
+/* Suffix of a marker file: a backup or replica has the image open. */
+#define IMAGE_OPEN_MARK ".clusterd-open"
 
 enum image_kind {
     IMAGE_DISK,    /* the file that the guest writes to */
