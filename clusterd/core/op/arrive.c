@@ -1,16 +1,17 @@
 /*
- * arrive.c - a VM comes from a host outside of the cluster (H1). EV_CMD_VM_ADD with `from_uri` begins it.
+ * arrive.c - migrates a VM into the cluster from an external host (H1). EV_CMD_VM_ADD with `from_uri`
+ * begins the operation.
  *
- * From that entry on the VM is one of the cluster's, and ABROAD_COMES: nothing here starts it. A node's agent
- * brings it, paused, and says where it is then: ours, once the other host has forgotten it (ABROAD_NO), or
- * still that host's (ABROAD_STAYS), and then it goes out of the cluster again. Where nobody can tell, it is
- * asked until somebody can.
+ * From that entry on, the VM belongs to the cluster, but its state ABROAD_COMES prevents any start. A
+ * node's agent migrates the VM in, paused, and reports the outcome. Either the external host has undefined
+ * the VM (ABROAD_NO), or it still has the VM (ABROAD_STAYS), and the cluster then removes its own record.
+ * If the outcome is unknown, the job is repeated until it is known.
  */
 #include "core/op/op.h"
 
 #include <string.h>
 
-/* No node was ever told to bring it. */
+/* Whether no node has been given a job to fetch the VM yet. */
 static bool is_untouched(const struct vm *vm)
 {
     return vm->owner == 0 && vm->claims == 0 && vm->job == 0;
@@ -42,7 +43,7 @@ bool vm_stays_abroad(struct apply *a, struct vm *vm)
     return true;
 }
 
-/* H1: the other host may still have it. */
+/* Allows JOB_TAKE_OVER only for an incoming VM, which the external host may still have (H1). */
 int check_take_over(struct apply *a, const struct vm *vm)
 {
     return vm->abroad == ABROAD_COMES
@@ -64,9 +65,9 @@ void result_take_over(struct apply *a, struct vm *vm)
         vm->abroad_limit = 0;
         memset(vm->abroad_uri, 0, sizeof vm->abroad_uri);
         memset(vm->abroad_text, 0, sizeof vm->abroad_text);
-        vm_begins_anew(vm); /* what has failed on its way here is over */
+        vm_begins_anew(vm); /* reset the failures of the migration attempts */
         if (a->s->level >= 7) {
-            away_note_waste(a, vm); /* D3: the agent's receipt */
+            away_note_waste(a, vm); /* schedule the agent's receipt file for deletion (D3) */
         }
         if (o != NULL && o->kind == OP_ARRIVE) {
             o->tries = 0;
@@ -78,7 +79,8 @@ void result_take_over(struct apply *a, struct vm *vm)
     }
 }
 
-/* Nobody asks that host while something of the VM may be moving. */
+/* Refuses to cancel while the VM's location is unknown, because only this operation queries the external
+ * host. */
 static int cancel(struct apply *a, struct op *o)
 {
     const struct vm *vm = state_vm(a->s, o->subject);
@@ -94,7 +96,7 @@ static int cancel(struct apply *a, struct op *o)
     return RC_REFUSED;
 }
 
-/* It has stayed where it was: the cluster forgets it. */
+/* Removes the VM from the cluster if it has stayed on the external host. */
 static void ended(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);
@@ -104,11 +106,12 @@ static void ended(struct apply *a, const struct op *o)
         state_remove_vm(a->s, vm);
     } else if (vm != NULL && vm->abroad == ABROAD_COMES && vm->claims == 1 &&
                vm->claim[0].obs == OBS_RUNNING) {
-        vm->abroad = ABROAD_NO; /* its host was a node of this cluster */
+        vm->abroad = ABROAD_NO; /* the "external" host was a node of this cluster */
     }
 }
 
-/* H1: no node has room for it any more, but one can find out where it is. */
+/* If no node has capacity for the VM any more, schedules a job that only finds out where the VM is (H1).
+ * Returns false if no node can run that job. */
 static bool only_look(struct decide *d, const struct vm *vm)
 {
     const struct place p = {.prefer = vm->owner};

@@ -2,8 +2,8 @@
 
 #include "core/event.h"
 
-/* A guest may still shut down after its stop was interrupted. It then counts as stopped by its own choice,
- * which is right only if an operator wanted it stopped. */
+/* A guest may still shut down after its stop job was interrupted. The cluster then assumes that the
+ * guest's user wanted it off. So only a stop that an operator requested may be interrupted. */
 static enum cancel_effect effect_on_stop(const struct op *o, const struct job *j)
 {
     if ((j->flags & EVF_FORCE) != 0) {

@@ -1,4 +1,4 @@
-/* cancel.h - what `ops cancel` does to the job that an operation has in flight (L2). */
+/* cancel.h - how `ops cancel` affects the running job of an operation (L2). */
 #ifndef CLUSTERD_CORE_CANCEL_H
 #define CLUSTERD_CORE_CANCEL_H
 
@@ -6,11 +6,11 @@
 
 enum cancel_effect {
     CANCEL_INTERRUPTS, /* the agent is terminated and undoes its work */
-    /* The job runs to its end or its deadline, because: */
-    CANCEL_AWAITS_STEP,     /* it is one step that cannot be undone halfway */
-    CANCEL_AWAITS_SHUTDOWN, /* the guest is shutting down, and the cluster must know that it asked for that */
-    CANCEL_AWAITS_MEMORY,   /* S7: it may hold the only known copy of the VM's memory */
-    CANCEL_AWAITS_POST_COPY /* C5: the VM runs on its target already; only the shell knows this case */
+    /* In the other cases, the job runs until it finishes or times out: */
+    CANCEL_AWAITS_STEP,     /* the step cannot be undone halfway */
+    CANCEL_AWAITS_SHUTDOWN, /* the guest is shutting down; the cluster must know that it requested this */
+    CANCEL_AWAITS_MEMORY,   /* the job may hold the only copy of the VM's memory (S7) */
+    CANCEL_AWAITS_POST_COPY /* the VM already runs on the target (C5); only the shell detects this */
 };
 
 enum cancel_effect cancel_effect_on(const struct state *s, const struct job *j);

@@ -1,7 +1,8 @@
 /*
- * confirm.c - is a node off that is lost, or has not come since a cold start? By an operator's word, which is
- * refused while anything says that it lives (N3); or asked by the cluster, by its fence devices' word alone
- * (S3).
+ * confirm.c - confirms that a node is powered off, after it was lost or has not joined since a cold start.
+ *
+ * An operator confirms this with `node confirm-down`, which is refused while the node shows signs of life
+ * (N3). The cluster can also begin the operation, and then relies only on the node's fence devices (S3).
  */
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
@@ -22,13 +23,14 @@ static int begin(struct apply *a)
     return op_begin_node(a, n, OP_CONFIRM) != NULL ? 0 : a->out->rc;
 }
 
-/* Nobody has asked for its fence, since it may come, or come back, by itself. */
+/* Whether the cluster is waiting for the node to join or rejoin, instead of fencing it. */
 static bool is_awaited(const struct state *s, const struct node *n)
 {
     return node_may_come(s, n) || (n->state == NODE_UNCLEAN && n->patience == PATIENCE_RUNS);
 }
 
-/* S3, L1: its fence devices are asked whether it is off already. Their word alone counts, of each of them. */
+/* Begins the cluster's own check of whether the node is already off (S3, L1). Only the reports of the
+ * node's fence devices count. */
 static int decided(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
@@ -54,16 +56,17 @@ int apply_node_confirmed(struct apply *a)
     struct op *o = state_op(a->s, a->e->id);
     bool cold = n != NULL && node_may_come(a->s, n);
 
-    /* N1, S3: the operator's word counts for the loss for which it was given. */
+    /* A confirmation applies only to the loss for which it was given (N1, S3). */
     if (n == NULL || o == NULL || o->kind != OP_CONFIRM || o->node != n->id || o->state >= OPS_DONE ||
         (n->state != NODE_UNCLEAN && !node_may_come(a->s, n)) || n->loss >= o->id || op_is_refuted(o)) {
         return reject(a, RC_REFUSED,
                       "the confirmation that node %u is powered off is out of date, and is ignored",
                       a->e->node);
     }
-    n->loss = n->loss > o->id ? n->loss : o->id; /* what a migration had brought there by then is gone */
+    /* The confirmation also covers VMs that migrated to the node before it was given. */
+    n->loss = n->loss > o->id ? n->loss : o->id;
     node_down(a, n, o->recovery);
-    if (n->state == NODE_OFFLINE) { /* else a migration may have reached it since */
+    if (n->state == NODE_OFFLINE) { /* otherwise a VM may have migrated there since */
         op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
     }
     if (o->recovery) {
@@ -83,14 +86,15 @@ static void ended(struct apply *a, const struct op *o)
 
     if (n != NULL && o->recovery && o->state == OPS_FAILED && (o->phase & CONFIRM_ON) == 0 &&
         node_may_come(a->s, n)) {
-        n->fence_tries++; /* L1: it could not be asked, and is, after a pause */
+        n->fence_tries++; /* the query failed, so retry after a delay (L1) */
         n->fence_wait = true;
     }
 }
 
-/* ---- what its fence devices say ---- */
+/* ---- reports of the fence devices ---- */
 
-/* N3, S3: what a device says of a node that may be off. */
+/* Adds one device's answer to o->phase. `said` is CONFIRM_ON, CONFIRM_OFF, or 0 for no usable answer. The
+ * node is off once all power devices of one fence level report OFF (N3, S3). */
 static void note_answer(struct apply *a, struct op *o, const struct job *j, uint32_t said, const char *text)
 {
     const struct fence_device *f = state_fence(a->s, j->subject);
@@ -115,7 +119,7 @@ static void power(struct apply *a, struct op *o, const struct job *j, enum power
 
     if (said == POWER_UNKNOWN) {
         note_answer(a, o, j, 0, why);
-    } else if (said == POWER_ON) { /* N3 */
+    } else if (said == POWER_ON) { /* a sign of life (N3) */
         text_format(text, sizeof text,
                     WORDING(a->s, "fence device '%s' reports that node '%s' is powered on",
                             "fence device '%s' says that node '%s' is on"),
@@ -133,7 +137,8 @@ static void power(struct apply *a, struct op *o, const struct job *j, enum power
     }
 }
 
-/* N3: the operator's word is refused while anything says that the node lives. */
+/* Queries the fence devices in turn, then confirms the node as down. Fails if the node shows signs of life
+ * (N3). */
 static void next(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
@@ -162,7 +167,7 @@ static void next(struct decide *d, const struct op *o)
         return;
     }
     if (n->state == NODE_GRACE && !node_may_come(d->s, n)) {
-        return; /* its loss is about to be complete */
+        return; /* wait until the node is marked as lost */
     }
     f = fence_device_after(d->s, n->id, o->tries);
     if ((o->flags & EVF_FORCE) == 0 && f != NULL) {

@@ -1,4 +1,7 @@
-/* drain.c - all VMs leave a node, and it takes none (REQ-F5); drain_vm.c has what becomes of each. */
+/*
+ * drain.c - the drain operation, which moves all VMs off a node and keeps new ones away (REQ-F5).
+ * drain_vm.c decides how each VM leaves.
+ */
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
@@ -7,9 +10,9 @@
 
 #define SCHEDULED_MAX (2u * NODES_MAX)
 
-/* ---- it begins and ends ---- */
+/* ---- beginning and finishing a drain ---- */
 
-/* A host that goes down waits for no disks that are being copied. */
+/* Cancels the VM's storage migration, because a host that is shutting down cannot wait for a disk copy. */
 static void end_copy(struct apply *a, struct vm *vm)
 {
     struct op *o = state_op(a->s, vm->op);
@@ -26,9 +29,11 @@ static void end_copy(struct apply *a, struct vm *vm)
 void drain_start(struct apply *a, struct node *n, const struct op *o, bool until_boot)
 {
     n->home_later = false;
-    n->sleep.state = until_boot ? n->sleep.state : SLEEP_AWAKE; /* a node in maintenance is not woken */
+    /* A node in maintenance must not be woken automatically. */
+    n->sleep.state = until_boot ? n->sleep.state : SLEEP_AWAKE;
     n->op = o->id;
-    /* What an operator drained outlives a boot, though the shutdown before it has drained it once more. */
+    /* An operator's drain survives a reboot, even though the host's shutdown drains the node again with
+     * until_boot. */
     n->until_boot = until_boot && (n->mode == MODE_ACTIVE || n->until_boot);
     n->mode = MODE_DRAINING;
     for (unsigned i = 0; i < a->s->vms; i++) {
@@ -63,7 +68,7 @@ static void due(struct apply *a, struct op *o, const char *missed)
     }
 }
 
-/* REQ-F12: the node is not touched until then. */
+/* Schedules a drain for the time given with --at. The node is unaffected until then (REQ-F12). */
 static int schedule(struct apply *a, const struct node *n)
 {
     uint64_t at_ms = event_get_u64(a->e, "at_ms", 0);
@@ -113,8 +118,10 @@ static int begin(struct apply *a)
     if (event_get(a->e, "at_ms") != NULL) {
         return schedule(a, n);
     }
-    if (n->mode == MODE_DRAINED && (!n->until_boot || until != NULL) && /* else it is to last longer now */
-        (a->s->level < 2 || !node_holds_vms(a->s, n->id))) {            /* L1: started there by hand since */
+    /* A drained node may be drained again to make an until-boot drain permanent, or if a VM was started
+     * there manually (L1). */
+    if (n->mode == MODE_DRAINED && (!n->until_boot || until != NULL) &&
+        (a->s->level < 2 || !node_holds_vms(a->s, n->id))) {
         return reject(a, RC_REFUSED, "node '%s' is already drained", n->name);
     }
     old = state_op(a->s, n->op);
@@ -122,7 +129,7 @@ static int begin(struct apply *a)
         (old->kind == OP_DRAIN || old->kind == OP_RESUME)) {
         op_finish(a, old, OPS_CANCELLED,
                   WORDING(a->s, "the node's host is shutting down",
-                          "the node's host goes down")); /* it waits for nobody */
+                          "the node's host goes down")); /* a shutdown cannot wait */
     }
     if (n->op != 0) {
         (void)reject(a, RC_REFUSED, "node '%s' is busy with operation %llu", n->name,
@@ -145,7 +152,8 @@ static int begin(struct apply *a)
     return 0;
 }
 
-/* D8: VMs stand still there, and only a fence frees them: first all others leave. */
+/* Begins a drain that the cluster has decided on: for power saving, or after storage loss. In the latter
+ * case only fencing can release the stalled VMs, so all other VMs leave first (D8). */
 static int decided(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
@@ -185,7 +193,7 @@ static void ended(struct apply *a, const struct op *o)
     if (n != NULL && (o->flags & EVF_SLEEP) != 0) {
         sleep_drain_ended(a, n, o);
     } else if (n != NULL && (o->flags & EVF_LOSS) != 0 &&
-               n->until_boot) { /* else an operator had drained it before */
+               n->until_boot) { /* otherwise an operator had drained the node before */
         n->mode = MODE_ACTIVE;
         n->until_boot = false;
     }
@@ -195,7 +203,7 @@ static int cancel(struct apply *a, struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
-    if (n != NULL && !n->update.changed) { /* N8: otherwise it may be half updated */
+    if (n != NULL && !n->update.changed) { /* a partly updated host stays drained (N8) */
         n->mode = MODE_ACTIVE;
         n->update.held = false;
     }
@@ -216,7 +224,7 @@ int deadline_drain(struct apply *a)
     return 0;
 }
 
-/* The VM is off, and can wait for its host to return from a rolling update. */
+/* Whether a stopped VM can stay assigned to its host during a rolling update. */
 static bool awaits_update(const struct state *s, const struct vm *vm, const struct op *drain)
 {
     return rolling_owns(s, drain) && (rolling_may_stop(s, vm) || !vm_comes_back(vm));
@@ -226,7 +234,8 @@ int apply_node_drained(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
     struct op *o = n != NULL ? state_op(a->s, n->op) : NULL;
-    /* What is off may stay its host's, which comes back; so may what has failed since its drain has ended. */
+    /* Stopped VMs may stay assigned to a host that is rebooting. So may VMs that failed after the drain
+     * operation finished. */
     bool down = o != NULL ? o->phase != DRAIN_HOST_STAYS : a->s->level >= 7;
 
     if (n == NULL || n->mode != MODE_DRAINING) {
@@ -245,9 +254,10 @@ int apply_node_drained(struct apply *a)
     return 0;
 }
 
-/* ---- what is left on the node ---- */
+/* ---- VMs that remain on the node ---- */
 
-/* L1: it was there, is down, and starts; where no other node can start it, it comes back. */
+/* Whether the VM is being restarted after going down on the draining node. It returns to that node if no
+ * other node can start it (L1). */
 static bool may_come_back(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct op *o = vm->op ? state_op(d->s, vm->op) : NULL;
@@ -256,7 +266,8 @@ static bool may_come_back(const struct decide *d, const struct vm *vm, const str
            o->from == drain->node;
 }
 
-/* What is left on a node that is being drained; false when it is empty and its VMs have arrived. */
+/* Returns false once the node is empty and all its VMs have arrived elsewhere. Otherwise *moving says
+ * whether any VM can still make progress, and *stuck is a blocked VM or NULL. */
 static bool drain_rest(struct decide *d, const struct node *n, const struct op *drain, bool *moving,
                        const struct vm **stuck)
 {
@@ -278,7 +289,7 @@ static bool drain_rest(struct decide *d, const struct node *n, const struct op *
         }
         blocked = drain_blocked(d, vm, drain);
         if (!here && blocked && (drain->phase != DRAIN_HOST_STAYS || awaits_update(d->s, vm, drain))) {
-            continue; /* it is off, and stays its host's, which comes back */
+            continue; /* a stopped VM can wait for its host to come back */
         }
         rest = true;
         if (blocked) {
@@ -318,7 +329,7 @@ static void next(struct decide *d, const struct op *o)
         return;
     }
     if (o->phase == DRAIN_HOST_DOWN && node_holds_mounts(d->s, n->id)) {
-        return; /* D5: unmounted first, the host goes down in order, and nobody has to fence it */
+        return; /* wait for the unmount, so that the host can leave without being fenced (D5) */
     }
     drain_say_outcome(d->s, o, times);
     e = decide_emit(d, EV_NODE_DRAINED, "no VMs remain on node '%s'%.300s", n->name, times);

@@ -1,4 +1,7 @@
-/* drain_remedy.c - what would let a VM leave its node that cannot: said to people, it decides nothing. */
+/*
+ * drain_remedy.c - suggests to the operator how to unblock a VM that cannot leave a draining node. This
+ * code makes no decisions.
+ */
 #include "common/units.h"
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
@@ -7,7 +10,7 @@
 
 #include <string.h>
 
-/* The drain that runs, or the last one, which has left VMs there. */
+/* Returns the node's running or most recent drain, or NULL. */
 static const struct op *drain_of(const struct state *s, uint32_t node)
 {
     for (unsigned i = s->ops; i-- > 0;) {
@@ -26,7 +29,7 @@ static void add(char out[TEXT_SIZE], const char *way)
     text_format(out, TEXT_SIZE, "%s%s%s", before, before[0] != '\0' ? "; or " : "", way);
 }
 
-/* It may not move by its settings, or its moves have failed too often. */
+/* Suggests remedies for a VM whose settings forbid migration, or whose migrations have failed too often. */
 static void say_options(const struct decide *d, const struct vm *vm, const struct op *drain,
                         char out[TEXT_SIZE])
 {
@@ -58,7 +61,8 @@ static void say_options(const struct decide *d, const struct vm *vm, const struc
     }
 }
 
-/* A rule keeps both together, and the other one is elsewhere than on that node, and stays there. */
+/* Whether `other`, which a rule keeps together with `vm`, is bound to a node other than `node` and will
+ * stay there. */
 static bool holds_back(const struct decide *d, const struct vm *vm, const struct vm *other, uint32_t node)
 {
     node_set bound = place_bound_for(d->s, other);
@@ -83,7 +87,7 @@ static bool rule_bars(const struct decide *d, const struct vm *vm, const struct 
     return false;
 }
 
-/* The only rule that keeps it off the node; NULL: none, or one alone does not. */
+/* Returns the rule that keeps the VM off the node, or NULL if no rule or several rules do. */
 static const struct rule *only_rule(const struct decide *d, const struct vm *vm, uint32_t node)
 {
     const struct rule *only = NULL;
@@ -99,7 +103,8 @@ static const struct rule *only_rule(const struct decide *d, const struct vm *vm,
     return only;
 }
 
-/* No node can take it: a rule that could go, or the node that lacks least memory. */
+/* Suggests remedies if no node can take the VM: removing a rule, or freeing memory on the node that lacks
+ * least. */
 static void say_place(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE])
 {
     const struct place p = {.avoid = NODE_BIT(vm->claim[0].node)};

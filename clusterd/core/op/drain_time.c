@@ -1,6 +1,6 @@
 /*
- * drain_time.c - when the VMs of a node that is being drained will have left it, and which of them stand
- * still so that all have by the time that the operator gave (REQ-F5). forecast.c does the arithmetic.
+ * drain_time.c - predicts when each VM will have left a draining node, and chooses the VMs that must
+ * accept downtime so that the drain meets its deadline (REQ-F5). forecast.c does the arithmetic.
  */
 #include "common/units.h"
 #include "core/op/op.h"
@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define QUICK_MORE_MS 1000 /* of a quick migration, besides writing and reading its memory */
-#define LATE_PERCENT  10   /* what has its way keeps it until the forecast is so much too late */
+#define QUICK_MORE_MS 1000 /* overhead of a quick migration, beyond writing and reading the memory */
+#define LATE_PERCENT  10   /* a running drain changes methods only if it is this much too late */
 
-/* ---- one VM ---- */
+/* ---- estimates for one VM ---- */
 
 static uint32_t move_ms(uint64_t kib, uint32_t kib_s)
 {
@@ -25,7 +25,8 @@ static enum exit_way way_of(enum op_kind kind)
     return kind == OP_LIVE ? WAY_LIVE : kind == OP_QUICK ? WAY_QUICK : kind == OP_STOP ? WAY_STOP : WAY_STAY;
 }
 
-/* Its memory is written and read: one after the other while it stands still, or both while it runs on. */
+/* Estimates a quick migration. A cold save writes and then reads the memory while the VM is paused. A warm
+ * save does both in parallel while the VM runs. */
 static void measure_quick(const struct decide *d, const struct vm *vm, const struct pace *p,
                           struct leaving *v)
 {
@@ -46,7 +47,8 @@ static void measure(const struct decide *d, const struct vm *vm, const struct pa
     v->takes_ms[WAY_STOP] = v->still_ms[WAY_STOP] = GUESS_STOP_MS;
 }
 
-/* One that moves already goes on as it does; one that waits for its turn can go another way yet. */
+/* Sets the VM's default method of leaving and its alternatives. A VM whose job is running has no
+ * alternatives. */
 static void choose(const struct decide *d, const struct vm *vm, const struct op *drain, struct leaving *v)
 {
     const struct op *o = state_op(d->s, vm->op);
@@ -68,9 +70,9 @@ static void choose(const struct decide *d, const struct vm *vm, const struct op 
     }
 }
 
-/* ---- all of a node ---- */
+/* ---- estimates for a whole node ---- */
 
-/* In the order in which they are looked at. */
+/* Sorts VMs in the order in which they leave: those with a running job first, then by priority and name. */
 static int order_cmp(const void *a, const void *b)
 {
     const struct vm *x = *(struct vm *const *)a, *y = *(struct vm *const *)b;
@@ -96,7 +98,8 @@ static unsigned list_vms(const struct state *s, uint32_t node, struct vm **out)
     return listed;
 }
 
-/* Until then; what has its way already is not sent another one for a little. */
+/* Returns the time until the drain's deadline. A drain that has begun gets some slack, so that a small
+ * delay does not change a VM's method. */
 static uint32_t left_ms(const struct state *s, const struct op *drain, bool begun)
 {
     int64_t all = drain->by_ms - drain->started_ms, left = drain->by_ms - s->time_ms;
@@ -139,7 +142,8 @@ static void look_ahead(struct decide *d, const struct op *drain, struct vm **vm,
     }
 }
 
-/* Of one without a time only its first round is asked: what begins later has its reasons. */
+/* Whether to compute a forecast for the drain. Without a deadline, only the first round of migrations gets
+ * one. */
 static bool is_foreseen(const struct state *s, const struct op *drain)
 {
     return s->level >= 6 && drain->phase == DRAIN_HOST_STAYS && (drain->flags & EVF_LOSS) == 0 &&
@@ -164,7 +168,7 @@ void drain_bounds(struct decide *d, const struct vm *vm, const struct op *o, str
 {
     const struct op *drain = state_op(d->s, o->parent);
     const struct vm_leaves *l = &vm->leaves;
-    int64_t left, least = (int64_t)l->end_ms * 5 / 4; /* a forecast is none to the second */
+    int64_t left, least = (int64_t)l->end_ms * 5 / 4; /* allow 25% for forecast error */
 
     if (drain == NULL || drain->kind != OP_DRAIN || drain->by_ms == 0 || !is_foreseen(d->s, drain) ||
         l->way != WAY_LIVE || l->quick_ms == 0) {

@@ -1,4 +1,4 @@
-/* drain_vm.c - how one VM leaves a node that is being drained (REQ-F5). */
+/* drain_vm.c - decides how one VM leaves a draining node (REQ-F5). */
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
@@ -18,7 +18,7 @@ enum op_kind vm_own_way(const struct decide *d, const struct vm *vm)
     }
     if (!vm->suspended && vm->set.migration != MIG_NONE && vm_stuck_live(vm) == NULL &&
         vm_lost_volume(d->s, vm, vm->claim[0].node) != NULL) {
-        return OP_LIVE; /* D8: its memory cannot be saved there */
+        return OP_LIVE; /* the VM cannot be saved to a lost volume (D8) */
     }
     if (vm->claim[0].obs != OBS_RUNNING || vm->set.migration == MIG_QUICK) {
         return OP_QUICK;
@@ -29,7 +29,8 @@ enum op_kind vm_own_way(const struct decide *d, const struct vm *vm)
     if (vm_exclusive(d->s, vm) != NULL && exclusive_drains_live(d, vm)) {
         return OP_LIVE;
     }
-    if (vm_stuck_live(vm) != NULL || vm_exclusive(d->s, vm) != NULL) { /* D5: its volume goes in between */
+    /* The volume moves between save and restore (D5). */
+    if (vm_stuck_live(vm) != NULL || vm_exclusive(d->s, vm) != NULL) {
         return vm_moves_saved(d->s, vm) ? OP_QUICK : OP_NONE;
     }
     if (live_leads_nowhere(d, vm->claim[0].node)) {
@@ -38,7 +39,7 @@ enum op_kind vm_own_way(const struct decide *d, const struct vm *vm)
     return vm->set.migration == MIG_AUTO && vm->set.priority <= d->s->opt.quick_priority ? OP_QUICK : OP_LIVE;
 }
 
-/* Tries after which it does not leave in its own way: another node is tried each time. */
+/* Returns how many attempts the VM's preferred method gets. Each attempt uses a different target node. */
 static uint32_t drain_tries(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     uint32_t nodes = (uint32_t)__builtin_popcountll(place_reachable(d, vm) & ~NODE_BIT(drain->node));
@@ -72,7 +73,8 @@ bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct 
     return way == OP_LIVE || (way == OP_QUICK && live_replaces_quick(d, vm));
 }
 
-/* This drain has saved it, and no other node could restore it: once is enough. */
+/* Whether this drain has already saved the VM and had to restore it on the same node. That is not
+ * repeated. */
 static bool came_back(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     for (unsigned i = 0; vm->tries > 0 && i < d->s->ops; i++) {
@@ -101,16 +103,18 @@ bool would_stay_off(const struct decide *d, const struct vm *vm)
     return vm->wanted != WANT_STOPPED && (!vm_comes_back(vm) || d->s->disarm.index != 0 || vm->unseen != 0);
 }
 
-/* What cannot leave a host that goes down is shut down in any case: it would lose its power. */
+/* Whether the drain may shut the VM down. If the host is going down, this includes VMs that would not be
+ * restarted, because they would otherwise lose power. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     return strcmp(drain->blocked, "shutdown") == 0 && !vm_is_last_copy(d->s, vm, NULL) && /* D11 */
            (!rolling_owns(d->s, drain) || rolling_may_stop(d->s, vm)) &&                  /* N8 */
-           vm->tries < drain_tries(d, vm, drain) + DRAIN_TRIES &&                         /* L2 */
+           vm->tries < drain_tries(d, vm, drain) + DRAIN_TRIES && /* limited attempts (L2) */
            (drain->phase != DRAIN_HOST_STAYS || !would_stay_off(d, vm));
 }
 
-/* How it is to leave its node in a drain (REQ-F5), if it can be saved. OP_NONE: it may not move. */
+/* Returns the operation by which the VM should leave, assuming that it can be saved (REQ-F5). Returns
+ * OP_NONE if the VM may not move. */
 static enum op_kind drain_wish(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     enum op_kind way =
@@ -120,7 +124,7 @@ static enum op_kind drain_wish(const struct decide *d, const struct vm *vm, cons
     if (way != OP_NONE && vm->tries < tries) {
         return way;
     }
-    if (vm->tries >= tries + DRAIN_TRIES) { /* L2: the other way has its bound, too */
+    if (vm->tries >= tries + DRAIN_TRIES) { /* the fallback method has limited attempts too (L2) */
         return OP_NONE;
     }
     if (drain_may_shut_down(d, vm, drain)) {
@@ -134,7 +138,7 @@ enum op_kind drain_usual_kind(const struct decide *d, const struct vm *vm, const
     enum op_kind kind = drain_wish(d, vm, drain);
 
     if ((drain->flags & EVF_LOSS) != 0 && vm_lost_volume(d->s, vm, drain->node) != NULL) {
-        return OP_NONE; /* D8: for its sake the others leave */
+        return OP_NONE; /* this VM stays; the drain evacuates the others before fencing (D8) */
     }
     if (kind != OP_QUICK || vm_moves_saved(d->s, vm)) {
         return kind;
@@ -185,7 +189,7 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
     bool off =
         vm->claims == 1 && live_leads_nowhere(d, vm->claim[0].node) &&
         (vm_own_way(d, vm) == OP_NONE || (vm->claim[0].obs == OBS_RUNNING && !vm_moves_saved(d->s, vm)));
-    bool failed = vm->error[0] != '\0'; /* a move that was cancelled leaves no error */
+    bool failed = vm->error[0] != '\0'; /* a cancelled migration leaves no error */
 
     if (vm_is_last_copy(d->s, vm, NULL)) {
         return "a disk image was deleted or replaced, and only the running VM still has its data (D11)";
@@ -225,8 +229,8 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
                            : "the VM's migrations were cancelled";
 }
 
-/* A rule keeps it together with a VM that may not move and is being shut down: it follows then. In a host
- * that goes down that begins in this round. */
+/* Whether the VM can leave soon, because a VM in its 'together' rule is being shut down and will no longer
+ * hold it. If the host is going down, a shutdown that begins in this round counts too. */
 static bool follows_soon(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     struct vm *group[RULE_VMS_MAX];
@@ -278,7 +282,8 @@ enum op_kind drain_next(const struct decide *d, const struct vm *vm, const struc
                : OP_NONE;
 }
 
-/* On a host that goes down it is shut down where it runs, though another node cannot tell of it. */
+/* Whether the VM is shut down because its host is going down, even if another node cannot report on the
+ * VM. */
 static bool ends_with_host(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct claim *c = vm_claim(vm, drain->node);
@@ -335,7 +340,7 @@ void drain_torn(struct decide *d, const struct vm *vm)
     }
 }
 
-/* What settles that it moves in this way: see drain_kind(). */
+/* Returns the reason why drain_kind() chose this kind of migration, for the operation's description. */
 static const char *way_ground(const struct decide *d, const struct vm *vm, const struct op *drain,
                               enum op_kind kind)
 {
@@ -370,15 +375,15 @@ static const char *way_ground(const struct decide *d, const struct vm *vm, const
                                          : "because of the VM's migration setting";
 }
 
-/* The drain itself, or one of its node whose place it has taken: the host is rebooted before that was
- * through. */
+/* Whether o is this drain, or an unfinished drain of the same node that the host's shutdown replaced with
+ * it. */
 static bool is_or_was(const struct op *o, const struct op *drain)
 {
     return o != NULL && (o->id == drain->id || (o->kind == OP_DRAIN && o->node == drain->node &&
                                                 o->state == OPS_CANCELLED && !o->cancel));
 }
 
-/* This drain has shut it down, and nothing has started it since. */
+/* Whether this drain shut the VM down, and nothing has started the VM since. */
 static bool is_shut_down_by(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     bool shut = false;
@@ -394,8 +399,8 @@ static bool is_shut_down_by(const struct decide *d, const struct vm *vm, const s
     return shut;
 }
 
-/* L1, N4: high availability was paused after the drain has shut it down. To start it elsewhere is part of
- * what the operator has ordered, no recovery. */
+/* Restarts a VM that the drain shut down, even though high availability has been paused since. This start
+ * is part of the operator's drain, not a recovery (L1, N4). Returns whether the start began. */
 static bool starts_again(struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct place p = {.need_room = true};
@@ -431,7 +436,7 @@ void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
     }
     if (vm->claims == 0) {
         if (!vm_comes_back(vm) || d->s->disarm.index != 0 || drain_gives_up(d, vm, drain) ||
-            place_back(d, vm, vm->owner, 0) == 0) { /* else it may have to start there */
+            place_back(d, vm, vm->owner, 0) == 0) { /* otherwise the VM may have to start on this node */
             decide_assign(d, vm, NULL, drain->node, 0, drain->id);
         }
         return;
@@ -451,7 +456,7 @@ void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
     }
     if (kind == OP_STOP) {
         if (to != 0) {
-            place_take(d, vm, to); /* L1: no other one is ended for the same place */
+            place_take(d, vm, to); /* reserve the capacity, so that no other VM is stopped for it (L1) */
         }
         drain_say_when(
             d, vm, drain,

@@ -2,7 +2,7 @@
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
 
-/* The node that a VM of the group is already migrating to, also by a decision of this round; 0: none. */
+/* Returns the node that a VM of the group is already migrating to, including this round's decisions, or 0. */
 static uint32_t begun_towards(const struct decide *d, const struct volume_group *g, uint32_t from)
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
@@ -26,7 +26,8 @@ static uint32_t begun_towards(const struct decide *d, const struct volume_group 
     return 0;
 }
 
-/* A VM that has arrived is paused until the last one has left, so migrations_per_node holds none back. */
+/* Like move_target(), but ignores migrations_per_node, because the VMs that have already arrived stay
+ * paused until the last one has left. Fails the operation if the target is not `to`. */
 static uint32_t target_without_slot(struct decide *d, const struct vm *vm, const struct op *o, uint32_t to,
                                     char why[TEXT_SIZE])
 {
@@ -44,7 +45,7 @@ static uint32_t target_without_slot(struct decide *d, const struct vm *vm, const
     return chosen == to ? to : 0;
 }
 
-/* Whether the group's volumes and VMs cannot leave the node live. */
+/* Returns true, with the reason in `why`, if the group's volumes and VMs cannot leave the node live. */
 static bool cannot_leave(const struct decide *d, const struct volume_group *g, const struct vm *vm,
                          bool begun, char why[TEXT_SIZE])
 {
@@ -66,7 +67,8 @@ static bool cannot_leave(const struct decide *d, const struct volume_group *g, c
     return exclusive_bars_live(d->s, vm, MIG_LIVE, why);
 }
 
-/* The first VM must not leave unless the target can take all of them. */
+/* Checks that the target can take all VMs of the group before the first one leaves. Otherwise fails the
+ * operation. */
 static bool all_fit(struct decide *d, const struct volume_group *g, const struct op *o, uint32_t to)
 {
     const struct place p = {.need_room = false};
@@ -88,7 +90,7 @@ static bool all_fit(struct decide *d, const struct volume_group *g, const struct
     return true;
 }
 
-/* Adds the method and its reason to the choice of the node. */
+/* Prefixes `why`, which explains the choice of node, with the migration method and its reason. */
 static void explain(const struct volume_group *g, const char *method, char why[TEXT_SIZE])
 {
     char choice[TEXT_SIZE];
@@ -168,7 +170,7 @@ bool exclusive_drains_live(const struct decide *d, const struct vm *vm)
         if (vm_claim(one, from) == NULL || !volume_group_has(&g, one)) {
             continue;
         }
-        /* After a failure all are saved: that can be undone if it fails too. */
+        /* After a failure, use quick migration for all VMs, because it can be undone if it fails too. */
         if (one->tries > 0 || one->wait || one->fixed[0] != '\0' || one->set.migration == MIG_NONE ||
             (one->op != 0 && state_op(d->s, one->op)->kind != OP_LIVE)) {
             return false;

@@ -4,9 +4,9 @@
 
 #include <string.h>
 
-#define FALLBACK_LEVEL 7 /* below it, only a busy VM falls back */
+#define FALLBACK_LEVEL 7 /* below this level, only a busy VM falls back */
 
-/* The setting or option that asks for the fallback; NULL: none does. The most specific one counts. */
+/* Returns the most specific setting or option that requests the fallback, or NULL. */
 static const char *asked_by(const struct state *s, const struct vm *vm, const struct op *parent, bool busy)
 {
     if (s->level >= FALLBACK_LEVEL && parent != NULL && strcmp(parent->blocked, "quick") == 0) {
@@ -21,7 +21,8 @@ static const char *asked_by(const struct state *s, const struct vm *vm, const st
     return vm->set.on_live_failed == LIVE_FAILED_QUICK ? "on_live_failed=quick" : NULL;
 }
 
-/* A volume drain needs the live migration to move the firmware state (D4). */
+/* Whether the parent operation rules out a fallback. A volume drain does, because it needs the live
+ * migration to move the firmware state (D4). */
 static bool parent_forbids(const struct op *parent)
 {
     return parent->cancel || parent->kind == OP_VOLUME_DRAIN ||
@@ -52,7 +53,8 @@ static bool agent_says(const struct event *result, const char *key, const char *
     return said != NULL && strcmp(said, value) == 0;
 }
 
-/* C5, S6: a running source is not enough. If the agent died, libvirt may still complete the migration. */
+/* Whether the agent confirms that the migration has failed. A running source is not enough: if the agent
+ * died, libvirt may still complete the migration (C5, S6). */
 static bool failed_for_certain(const struct event *result)
 {
     return result->obs == OBS_RUNNING &&
@@ -69,7 +71,7 @@ bool fallback_to_quick(struct apply *a, const struct vm *vm, const struct job *j
     if (cause == NULL || !(busy || failed_for_certain(a->e))) {
         return false;
     }
-    o->kind = OP_QUICK; /* S1: the save waits until the target's claim is gone */
+    o->kind = OP_QUICK; /* the save waits until the target's claim is gone (S1) */
     o->to = o->to != 0 ? o->to : j->to;
     if (a->s->level >= FALLBACK_LEVEL) {
         text_format(o->why, sizeof o->why, "live migration failed, so quick migration is used (%s): %.300s",

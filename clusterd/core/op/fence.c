@@ -1,5 +1,8 @@
-/* fence.c - an operator has a node switched off, or a lost volume (D8) or a hung libvirtd (N6) asks for it.
- * It counts as lost from then on, and decide/fence.c does the rest. */
+/*
+ * fence.c - the operation that fences a node deliberately: on an operator's command, after storage loss
+ * (D8), or because libvirtd hangs (N6). The node counts as lost from then on, and decide/fence.c does the
+ * rest.
+ */
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/node/hung_libvirt.h"
@@ -13,14 +16,15 @@ static int order(struct apply *a, struct node *n)
     }
     n->fence_wanted = true;
     n->fence_wait = false;
-    n->fence_tries = 0; /* the order's own tries are counted */
+    n->fence_tries = 0; /* count only this operation's attempts */
     if (n->state != NODE_UNCLEAN) {
-        node_lose(a, n, NODE_UNCLEAN); /* by order: from now on it is lost, like one that fell silent */
+        node_lose(a, n, NODE_UNCLEAN); /* treat the node like one that has become unreachable */
     }
     return 0;
 }
 
-/* N5: the node would count as lost, and nothing could confirm that it is off. */
+/* Rejects fencing without a verified device: the node would count as lost, and nothing could confirm that
+ * it is off (N5). */
 static int reject_unverified(struct apply *a, const struct node *n)
 {
     char why[TEXT_SIZE];
@@ -53,7 +57,7 @@ static int begin(struct apply *a)
     if (!fence_is_possible(a->s, n->id)) {
         return reject_unverified(a, n);
     }
-    if (!node_has_others(a->s, n->id)) { /* L2: it would be lost, with its VMs, and nobody could end that */
+    if (!node_has_others(a->s, n->id)) { /* the node and its VMs would stay lost forever (L2) */
         (void)reject(a, RC_REFUSED, "no other node is online to fence node '%s'", n->name);
         advise(a, "stop the node's VMs, then power off the host manually");
         return RC_REFUSED;
@@ -72,7 +76,8 @@ static int decided_for_libvirt(struct apply *a, struct node *n)
     return order(a, n);
 }
 
-/* D8: nothing is left there but VMs that stand still for want of their volume. */
+/* Begins a fence that the cluster has decided on: for a hung libvirtd (N6), or after storage loss, once
+ * only the stalled VMs remain on the node (D8). */
 static int decided(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
@@ -102,14 +107,15 @@ static void ended(struct apply *a, const struct op *o)
     struct node *n = state_node(a->s, o->node);
 
     if (n != NULL) {
-        n->fence_wanted = false; /* not done, or done: a node that lives may come back */
+        n->fence_wanted = false; /* whatever the outcome, the node may now rejoin */
     }
     if ((o->flags & EVF_LOSS) != 0 && o->state == OPS_FAILED) {
         loss_fence_fails(a->s, o->node);
     }
 }
 
-/* L2: an order ends. A node that is lost goes on being fenced without it; one that lives comes back. */
+/* Fails the operation if fencing cannot succeed (L2). The cluster then keeps trying to fence an
+ * unreachable node, and lets a reachable one rejoin. */
 static void next(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);

@@ -1,4 +1,4 @@
-/* fence_test.c - a fence device is asked about the power of each of its nodes. */
+/* fence_test.c - `fence test`: queries a fence device for the power status of each of its nodes. */
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/op/op.h"
@@ -34,7 +34,8 @@ static void failed(struct apply *a, struct op *o, const struct job *j, const cha
     op_finish(a, o, OPS_FAILED, a->s->level >= 2 ? text : why);
 }
 
-/* D7: "on" says that the node can write to the disks. */
+/* Handles the status from a disk fence device, for which ON means that the node can write to the disks
+ * (D7). */
 static void keys_told(struct apply *a, struct op *o, const struct job *j, enum power said)
 {
     const struct fence_device *f = state_fence(a->s, o->subject);
@@ -55,14 +56,15 @@ static void keys_told(struct apply *a, struct op *o, const struct job *j, enum p
     }
 }
 
-/* S1: what is here, and off by the device's word, is not what the device switches. */
+/* Handles one status report. If the device reports an online node as OFF, it controls another machine
+ * (S1). */
 static void power(struct apply *a, struct op *o, const struct job *j, enum power said, const char *why)
 {
     const struct node *n = state_node(a->s, j->to);
     struct fence_device *f = state_fence(a->s, o->subject);
 
     if (f != NULL && said != POWER_UNKNOWN) {
-        fence_saw(a, f, j->to, j->id, said == POWER_ON); /* N5 */
+        fence_saw(a, f, j->to, j->id, said == POWER_ON); /* may verify the device (N5) */
     }
     if (said == POWER_UNKNOWN) {
         failed(a, o, j, why);

@@ -5,17 +5,17 @@
 #include <string.h>
 
 #define LANES_MAX 64
-#define TYPICAL   12 /* VMs, to compare numbers of lanes by */
+#define TYPICAL   12 /* VMs in the simulated drain of forecast_lanes() */
 
-/* A move that is under way. */
+/* A simulated move that is in progress. */
 struct flight {
     struct leaving *v;
-    uint64_t ms;  /* left of what it takes besides its memory, which comes first */
-    uint64_t kib; /* left of its memory */
+    uint64_t ms;  /* remaining fixed overhead, which precedes the transfer */
+    uint64_t kib; /* remaining memory to transfer */
 };
 
-/* What one of so many that send gains a second: a guest that writes faster than the line sends is slowed down
- * until it arrives, so never less than a tenth of its share. */
+/* Returns the net progress of one migration among `sending`, in KiB/s. This is at least a tenth of its
+ * bandwidth share, because a guest that dirties memory too fast is throttled. */
 static uint64_t gain_kib_s(const struct exit_line *l, const struct leaving *v, unsigned sending)
 {
     uint64_t share = l->kib_s / (sending > 0 ? sending : 1), least;
@@ -42,7 +42,7 @@ static unsigned count_sending(const struct flight *f, unsigned n)
     return sending;
 }
 
-/* Until the next of them has ended a part of its way. Returns how long that takes. */
+/* Advances the simulation until some move finishes its overhead or its transfer. Returns the elapsed time. */
 static uint64_t fly(const struct exit_line *l, struct flight *f, unsigned n)
 {
     unsigned sending = count_sending(f, n);
@@ -96,7 +96,7 @@ uint32_t forecast(struct leaving *v, unsigned n, const struct exit_line *l)
     while (next < n || flying > 0) {
         for (; next < n && flying < lanes; next++) {
             v[next].end_ms = FORECAST_NEVER;
-            if (v[next].way == WAY_STOP) { /* that is no move: it waits for none */
+            if (v[next].way == WAY_STOP) { /* a shutdown needs no migration slot */
                 v[next].end_ms = v[next].takes_ms[WAY_STOP];
                 last = v[next].end_ms > last ? v[next].end_ms : last;
             } else if (v[next].way != WAY_STAY) {
@@ -117,7 +117,7 @@ uint32_t forecast(struct leaving *v, unsigned n, const struct exit_line *l)
     return clip(last);
 }
 
-/* ---- in time ---- */
+/* ---- meeting a deadline ---- */
 
 struct change {
     struct leaving *v;
@@ -125,7 +125,7 @@ struct change {
     uint64_t wins_ms, costs_ms;
 };
 
-/* Without those before it. */
+/* Returns how long the VM takes to leave by this method, without waiting for a migration slot. */
 static uint32_t alone_ms(const struct leaving *v, enum exit_way way, const struct exit_line *l)
 {
     return way == WAY_STAY
@@ -133,7 +133,8 @@ static uint32_t alone_ms(const struct leaving *v, enum exit_way way, const struc
                : clip(v->takes_ms[way] + (way == WAY_LIVE ? v->kib * 1000 / gain_kib_s(l, v, l->lanes) : 0));
 }
 
-/* Most won for what it costs first; then as they stand, the last one first: it matters least. */
+/* Sorts changes by time saved per added downtime, best first. On a tie the later VM comes first, because
+ * it has the lower priority. */
 static int change_cmp(const void *a, const void *b)
 {
     const struct change *x = a, *y = b;
@@ -165,7 +166,8 @@ static unsigned late_with(struct leaving *v, unsigned n, const struct exit_line 
     return late(v, n, l, within_ms);
 }
 
-/* Those that have not begun and may go that way instead of theirs, if it is the faster one. */
+/* Lists the VMs that have not begun to move, may use `way`, and would leave sooner with it. Returns their
+ * number. */
 static unsigned list_changes(struct leaving *v, unsigned n, const struct exit_line *l, enum exit_way way,
                              struct change *c)
 {
@@ -183,7 +185,8 @@ static unsigned list_changes(struct leaving *v, unsigned n, const struct exit_li
     return changes;
 }
 
-/* As few as help as much as all would. */
+/* Applies the shortest prefix of the changes that helps as much as all of them. Returns how many VMs are
+ * late. */
 static unsigned change_some(struct leaving *v, unsigned n, const struct exit_line *l, uint32_t within_ms,
                             struct change *c, unsigned changes)
 {
@@ -232,7 +235,7 @@ uint32_t forecast_lanes(const struct leaving *typical, const struct exit_line *l
             v[i] = *typical;
         }
         ms = forecast(v, TYPICAL, &with);
-        if (ms < soonest - soonest / 20) { /* less than that is no reason for more at once */
+        if (ms < soonest - soonest / 20) { /* require a 5% gain for more parallelism */
             soonest = ms;
             best = lanes;
         }

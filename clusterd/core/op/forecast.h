@@ -1,6 +1,7 @@
 /*
- * forecast.h - when VMs that leave a node will have left it, and which way each goes so that all have in
- * time. Pure arithmetic: pace.h has what was measured, op/drain_time.c asks.
+ * forecast.h - predicts when the VMs of a draining node will have left, and chooses each VM's method so
+ * that all leave before a deadline. This is pure arithmetic: pace.h has the measurements, and drain_time.c
+ * is the caller.
  */
 #ifndef CLUSTERD_CORE_FORECAST_H
 #define CLUSTERD_CORE_FORECAST_H
@@ -8,39 +9,40 @@
 #include <stdint.h>
 
 #define FORECAST_NEVER UINT32_MAX
-#define LANES_AUTO_MAX 8 /* moves at once, where clusterd chooses */
+#define LANES_AUTO_MAX 8 /* most simultaneous migrations with migrations_per_node=auto */
 
 enum exit_way { WAY_STAY, WAY_LIVE, WAY_QUICK, WAY_STOP, WAYS };
 #define WAY_BIT(way) (1u << (way))
 
-/* One VM that is to leave. They are given in the order in which they go. */
+/* One VM that must leave the node. Arrays of these are in the order in which the VMs leave. */
 struct leaving {
     uint64_t kib;            /* memory that a live migration has to send */
-    uint32_t dirty_kib_s;    /* … and what its guest writes to meanwhile, which is sent again */
-    uint32_t takes_ms[WAYS]; /* live: what it takes besides that; else all of it */
-    uint32_t still_ms[WAYS]; /* for so long the guest stands still */
-    uint32_t may;            /* WAY_BIT() of those that it may go */
-    enum exit_way way;       /* the one that it goes */
-    uint32_t gone_ms;        /* so long ago it has begun; 0: it has not */
-    uint32_t end_ms;         /* out: from now on until it has left, FORECAST_NEVER for one that stays */
+    uint32_t dirty_kib_s;    /* dirty page rate; dirtied memory is sent again */
+    uint32_t takes_ms[WAYS]; /* duration by method; for WAY_LIVE, without the transfer time */
+    uint32_t still_ms[WAYS]; /* downtime by method */
+    uint32_t may;            /* WAY_BIT() of each allowed method */
+    enum exit_way way;       /* the chosen method */
+    uint32_t gone_ms;        /* time since the move began; 0: it has not begun */
+    uint32_t end_ms;         /* output: time until the VM has left; FORECAST_NEVER if it stays */
 };
 
-/* The node's way out. */
+/* The node's capacity for outgoing migrations. */
 struct exit_line {
-    uint32_t lanes;     /* moves at once */
-    uint32_t kib_s;     /* what they send together */
-    uint32_t one_kib_s; /* … and one of them at most */
+    uint32_t lanes;     /* number of simultaneous migrations */
+    uint32_t kib_s;     /* total bandwidth */
+    uint32_t one_kib_s; /* highest bandwidth of a single migration */
 };
 
-/* Fills end_ms of each. Returns the latest, those that stay left out. */
+/* Sets end_ms of each VM. Returns the latest of these times, ignoring VMs that stay. */
 uint32_t forecast(struct leaving *v, unsigned n, const struct exit_line *l);
 /*
- * The same, and v[].way becomes another one of v[].may where the VM, or those behind it, would be late else:
- * those first that win most time for each millisecond that a guest stands still, and no more than are needed.
- * Returns how many are late all the same.
+ * Like forecast(), but switches VMs to a faster method from v[].may if some VM would otherwise miss the
+ * deadline. Switches as few as possible, starting with those that save the most time per millisecond of
+ * added downtime. Returns the number of VMs that are still late.
  */
 unsigned forecast_in_time(struct leaving *v, unsigned n, const struct exit_line *l, uint32_t within_ms);
-/* How many at once end soonest, of many VMs like this one; the fewest of those that are as good. */
+/* Returns the number of simultaneous migrations that empties a node of such VMs soonest. Prefers fewer if
+ * the difference is small. */
 uint32_t forecast_lanes(const struct leaving *typical, const struct exit_line *l);
 
 #endif

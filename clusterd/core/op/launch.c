@@ -1,4 +1,7 @@
-/* launch.c - bringing a VM up, cold or from its saved state, for every operation after which it runs. */
+/*
+ * launch.c - starts a VM or restores its saved state, on behalf of every operation that leaves the VM
+ * running.
+ */
 #include "core/op/op.h"
 #include "core/site/site.h"
 #include "core/volume/volume_identity.h"
@@ -25,7 +28,7 @@ static bool start_slot(struct decide *d, const struct vm *vm, uint32_t node)
         d->starts[node]++;
         order_take(d, vm);
     } else if (is_free(d, vm, node) && order_say(d, vm)) {
-        return false; /* it keeps no other from starting there */
+        return false; /* a VM that waits for its start order does not block the node */
     } else if (vm->nodes_lost_in_start > 0) {
         decide_note(
             d, "%s; as a precaution, the VM starts only after all other starts on node '%s' have finished",
@@ -39,7 +42,8 @@ static bool start_slot(struct decide *d, const struct vm *vm, uint32_t node)
         decide_note(d, "start limit reached: %u in progress on node '%s' (starts_per_node)", d->starts[node],
                     decide_node_name(d, node));
     }
-    d->alone |= vm->nodes_lost_in_start > 0 ? NODE_BIT(node) : 0; /* else the others would always be faster */
+    /* Hold back other starts, or this VM would starve. */
+    d->alone |= vm->nodes_lost_in_start > 0 ? NODE_BIT(node) : 0;
     return may;
 }
 
@@ -68,7 +72,8 @@ static bool conflict_waits(struct decide *d, const struct vm *vm)
     return true;
 }
 
-/* D9: the node that an operator has named is not passed over for a check that takes a moment. */
+/* Whether to wait for the node that the operator named, because it is only briefly verifying a volume
+ * (D9). */
 static bool named_node_waits(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct volume *v = o->to != 0 && !op_own_choice(o) && (o->tried & NODE_BIT(o->to)) == 0
@@ -83,12 +88,12 @@ static bool named_node_waits(struct decide *d, const struct vm *vm, const struct
     return v != NULL;
 }
 
-/* No QEMU of the VM exists anywhere: choose a node. */
+/* Chooses a node and starts the VM there. The VM must have no claims. */
 static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct place p = {.tried = o->tried, .prefer = o->to, .need_room = true};
     char why[TEXT_SIZE];
-    uint32_t node, back = o->from != 0 ? o->from : vm->owner; /* a launch makes its node the owner */
+    uint32_t node, back = o->from != 0 ? o->from : vm->owner; /* the last start made its node the owner */
     bool soon = false;
 
     if (vm->saved.tag != 0 && vm->saved.consumed) {
@@ -114,14 +119,14 @@ static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const s
         return;
     }
     if (vm->unit == 0 && o->to != 0 && !decide_may_start(d, vm, o->to)) {
-        (void)start_slot(d, vm, o->to); /* it has its place, and waits for its turn */
+        (void)start_slot(d, vm, o->to); /* the node is chosen; this only records why the VM waits */
         return;
     }
     node = place_of(d, vm, &p, &soon, why);
     if (node != 0) {
         decide_launch(d, vm, node, node == o->to && op_own_choice(o) ? o->why : why);
     } else if ((o->tries > 0 || !soon) &&
-               place_back(d, vm, back, o->tried) != 0) { /* it is down: nobody else is waited for */
+               place_back(d, vm, back, o->tried) != 0) { /* the VM is down, so do not wait for another node */
         if (decide_ready(d, back)) {
             decide_launch(d, vm, back, NO_OTHER ", so it is started on its original node");
         } else {
@@ -153,7 +158,7 @@ void bring_up(struct decide *d, const struct vm *vm, const struct op *o)
     char why[TEXT_SIZE];
 
     if ((vm->claims == 0 || c->obs != OBS_RUNNING) && vm_waits_for_site(vm, why)) {
-        decide_op_failed(d, o, why); /* L2: who knows when the site answers */
+        decide_op_failed(d, o, why); /* the replica site may never answer (L2) */
     } else if (vm->claims == 0) {
         bring_up_from_nothing(d, vm, o);
     } else if (c->obs == OBS_RUNNING) {

@@ -1,15 +1,16 @@
 /*
- * leave.c - a VM moves to a host outside of the cluster (H1).
+ * leave.c - migrates a VM to an external host (H1).
  *
- * 1. JOB_HAND_OVER moves it there. With the decision it "may be there" (ABROAD_GOES): from then on nothing
- * here starts it. It arrives paused, and with the agent's success it is that host's for good (ABROAD_GONE).
- * 2. JOB_RELEASE lets it run there. JOB_DELETE deletes the files that it has left, and the cluster forgets
- * the VM.
+ * 1. JOB_HAND_OVER migrates the VM. Once that job is committed, the VM may be on the external host
+ * (ABROAD_GOES), and the cluster no longer starts it. The VM arrives paused. When the agent succeeds, the
+ * VM belongs to the external host permanently (ABROAD_GONE).
  *
- * When nobody knows how the move ended, that host is asked (JOB_ASK), once no agent can be at work on it any
- * more. That ends what this very move has brought there and what has never run, and then the answer is a
- * definite no: the VM is ours again. Until there is one neither side starts it, and the cluster goes on
- * asking by itself.
+ * 2. JOB_RELEASE resumes the VM there. JOB_DELETE deletes its old files, and the cluster removes the VM.
+ *
+ * If the migration's result is unknown, JOB_ASK queries the external host as soon as no agent can still be
+ * migrating the VM. That job stops a copy that this migration created and that never ran. The VM is then
+ * certainly absent there, and belongs to the cluster again. Until there is a definite answer, neither side
+ * starts the VM, and the cluster keeps querying.
  */
 #include "core/storage_move/copy.h"
 #include "core/guest/guest.h"
@@ -22,13 +23,14 @@
 
 #include "common/net_disk.h"
 
-#define ASKS 4 /* in an operator's operation; those that the cluster begins ask once */
+#define ASKS 4 /* attempts in an operator's operation; an automatic one makes only one */
 
-/* phase of the operation */
-#define RELEASED 1u /* it runs there */
-#define DELETED  2u /* the old files were tried to be deleted: what is left of them keeps nobody waiting */
+/* Bits of op->phase. */
+#define RELEASED 1u /* the external host has resumed the VM */
+#define DELETED  2u /* deletion of the old files was attempted; leftovers block nothing */
 
-/* D3: a block device or network disk that the cluster did not create is never deleted. */
+/* Whether the disk is a block device or network disk that the cluster did not create and so never deletes
+ * (D3). */
 static bool is_kept(const struct state *s, const char *disk)
 {
     const struct volume *v = vm_volume(s, disk);
@@ -37,7 +39,7 @@ static bool is_kept(const struct state *s, const char *disk)
            !(storage_can(v, STORAGE_CREATE) && disk_name_is_generated(disk));
 }
 
-/* Appends those disks to text. */
+/* Appends the names of the disks for which is_kept() is true to `text`. */
 static void list_kept(const struct state *s, const struct vm *vm, char text[TEXT_SIZE])
 {
     const char *before = "; disks that the cluster did not create are left behind: ";
@@ -111,13 +113,13 @@ static int check(struct apply *a, const struct vm *vm)
     if (vm->fixed[0] != '\0') {
         return reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated or saved: %s", vm->name, vm->fixed);
     }
-    if (vm->shared != 0) { /* S8: the cluster could no longer tell who writes to that disk */
+    if (vm->shared != 0) { /* the cluster could no longer tell who writes to that disk (S8) */
         (void)reject(a, RC_REFUSED, "VM '%s' has a shared disk, so it cannot leave the cluster (S8)",
                      vm->name);
         advise(a, "detach the shared disk first: clusterctl vm edit %s", vm->name);
         return RC_REFUSED;
     }
-    if (member_rule(vm) != NULL) { /* G1: this migration would neither take turns nor limit its pause */
+    if (member_rule(vm) != NULL) { /* this migration would neither take turns nor limit its pause (G1) */
         (void)reject(a, RC_REFUSED, "VM '%s' is a member of a guest cluster (rule %llu)", vm->name,
                      (unsigned long long)member_rule(vm)->id);
         advise(a, "take the VM out of that rule first: clusterctl rule remove %llu",
@@ -125,7 +127,7 @@ static int check(struct apply *a, const struct vm *vm)
         return RC_REFUSED;
     }
     if (a->s->level < TARGETS_LEVEL &&
-        vm_device(a->s, vm) != NULL) { /* A13: an older agent would copy it blindly */
+        vm_device(a->s, vm) != NULL) { /* an older agent would copy the device unchecked (A13) */
         (void)reject(a, RC_REFUSED,
                      "disk '%.200s' of VM '%s' is not an image file, and only image files can be migrated to "
                      "a host outside the cluster",
@@ -197,7 +199,7 @@ int check_away(struct apply *a, const struct vm *vm)
 
 void away_begins(struct apply *a, struct vm *vm, enum job_kind kind)
 {
-    if (kind == JOB_HAND_OVER && !vm->away->check) { /* H1: committed before the agent begins */
+    if (kind == JOB_HAND_OVER && !vm->away->check) { /* committed before the agent starts (H1) */
         vm->abroad = ABROAD_GOES;
         vm->away->tag = a->index;
         text_copy(vm->away->host, sizeof vm->away->host, "");
@@ -237,7 +239,8 @@ static bool is_waste(const struct state *s, const struct kv *kv)
     return strcmp(kv->key, "behind") == 0 && !is_kept(s, kv->value);
 }
 
-/* D3: only what was copied is to be deleted; what both sides see as one file is that host's now. */
+/* Schedules the files that the result lists as "behind" for deletion. Only copied files are listed; a file
+ * on storage that both sides share now belongs to the external host (D3). */
 void away_note_waste(struct apply *a, struct vm *vm)
 {
     struct vm_copied *file;
@@ -247,13 +250,13 @@ void away_note_waste(struct apply *a, struct vm *vm)
     for (unsigned i = 0; i < a->e->kvs; i++) {
         n += is_waste(a->s, &a->e->kv[i]);
     }
-    had = vm->copy != NULL ? vm->copy->files : 0; /* of an earlier move */
+    had = vm->copy != NULL ? vm->copy->files : 0; /* files left by an earlier migration */
     if (n == 0 || had + n > COPIES_MAX || (vm->away != NULL && vm->away->keep)) {
         return;
     }
     c = vm->copy != NULL ? vm->copy : calloc(1, sizeof *c);
     file = c != NULL ? realloc(c->file, (had + n) * sizeof *file) : NULL;
-    if (file == NULL) { /* then they stay */
+    if (file == NULL) { /* out of memory: the files are not deleted */
         if (c != vm->copy) {
             free(c);
         }
@@ -283,7 +286,7 @@ void away_result(struct apply *a, struct vm *vm, const struct job *j)
     }
     there = there != NULL ? there : "unknown";
     if (vm->abroad == ABROAD_GOES && strcmp(there, "absent") == 0) {
-        vm->abroad = ABROAD_NO; /* H1: that host's definite no */
+        vm->abroad = ABROAD_NO; /* the external host confirms that the VM is absent (H1) */
         text_copy(vm->abroad_text, sizeof vm->abroad_text, "");
     } else if (vm->abroad == ABROAD_GOES &&
                ((j->kind == JOB_HAND_OVER && a->e->num == 0 && a->e->obs == OBS_ABSENT) ||
@@ -311,9 +314,10 @@ void away_result(struct apply *a, struct vm *vm, const struct job *j)
     }
 }
 
-/* ---- what is next ---- */
+/* ---- the next step ---- */
 
-/* The node that had it, or any other one: all of them may be able to reach that host. */
+/* Returns the node that contacts the external host, or 0. Alternates between the VM's last node and
+ * another ready node, because any node may be able to reach that host. */
 static uint32_t who_asks(const struct decide *d, const struct vm *vm)
 {
     uint32_t first = vm->claims != 0 ? vm->claim[0].node : vm->owner;
@@ -349,12 +353,13 @@ static void emit(struct decide *d, const struct vm *vm, const struct op *o, enum
     } else {
         e = decide_emit_job(d, vm, kind, node, why);
         if (e != NULL && kind == JOB_ASK) {
-            e->flags = EVF_FORCE; /* what has never run there is ended */
+            e->flags = EVF_FORCE; /* stop a copy that never ran there */
         }
     }
 }
 
-/* D3: one that has its volumes; 0 with `soon`: it is still coming, as after a new election or a power cut. */
+/* Returns a node that has the VM's volumes and can delete its old files (D3). Returns 0 and sets *soon if
+ * such a node should be ready shortly, as after an election or a power failure. */
 static uint32_t who_deletes(const struct decide *d, const struct vm *vm, bool *soon)
 {
     const struct place p = {.prefer = vm->owner};
@@ -367,7 +372,8 @@ static uint32_t who_deletes(const struct decide *d, const struct vm *vm, bool *s
     if (v == NULL) {
         return node;
     }
-    /* D9, L2: the job would be rejected there. An exclusive volume does not come to that node by itself. */
+    /* That node would have the job rejected (D9). Wait only for a brief delay, because an exclusive volume
+     * does not move there automatically (L2). */
     *soon =
         volume_is_exclusive(v) ? volume_is_being_verified(v, node) : volume_is_missing_briefly(v, node, why);
     return copy_node(d, vm, true);
@@ -377,11 +383,10 @@ static void finish(struct decide *d, const struct vm *vm, const struct op *o)
 {
     bool waste = copy_waste(d->s, vm, NULL) > 0, soon = false;
     uint32_t node = waste ? who_deletes(d, vm, &soon) : 0;
-    int state_length = (int)strcspn(vm->abroad_text, ";"); /* away_has_deleted() may have added to it */
+    int state_length = (int)strcspn(vm->abroad_text, ";"); /* away_has_deleted() may have appended text */
     char why[TEXT_SIZE];
 
-    if (vm->copy != NULL &&
-        vm->copy->agent_on != 0) { /* the cluster may not forget it before that has ended */
+    if (vm->copy != NULL && vm->copy->agent_on != 0) { /* keep the VM's record until that agent has exited */
         decide_note(d, "node '%s' may still be deleting the VM's old disk files (D3)",
                     decide_node_name(d, vm->copy->agent_on));
         return;
@@ -437,7 +442,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     }
 }
 
-/* ---- the end ---- */
+/* ---- finishing the operation ---- */
 
 static void ended(struct apply *a, const struct op *o)
 {
@@ -471,7 +476,7 @@ bool decide_away(struct decide *d, const struct vm *vm)
     return true;
 }
 
-/* ---- an operator decides ---- */
+/* ---- operator overrides ---- */
 
 void away_is_theirs(struct apply *a, struct vm *vm)
 {
@@ -515,7 +520,7 @@ int cmd_vm_reclaim(struct apply *a)
                           "an operator has said that the VM is not there"));
     }
     forget(vm);
-    copy_tidy(a->s, vm); /* its files are its own again; what an earlier move has left still goes (D3) */
+    copy_tidy(a->s, vm); /* keep its disks, but still delete leftovers of earlier migrations (D3) */
     vm_begins_anew(vm);
     vm->changed = a->index;
     return 0;

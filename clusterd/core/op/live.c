@@ -1,4 +1,4 @@
-/* live.c - a running VM moves with its memory while it runs (C5). */
+/* live.c - live migration: moves a VM to another node while the VM keeps running (C5). */
 #include "common/units.h"
 #include "core/storage_move/copy.h"
 #include "core/exclusive/exclusive_move.h"
@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-/* The proof is still to come, or under way. */
+/* Whether the image lock test between nodes x and y is pending or running for the VM's volumes. */
 static bool locks_coming(const struct decide *d, const struct vm *vm, uint32_t x, uint32_t y)
 {
     node_set both = NODE_BIT(x) | NODE_BIT(y);
@@ -25,8 +25,8 @@ static bool locks_coming(const struct decide *d, const struct vm *vm, uint32_t x
 }
 
 /*
- * D8: it stands still where it was, for its node has lost its volume: resumed there it would hang. Its memory
- * moves as it is, and goes on where its disks answer. False: as ever.
+ * Handles a VM whose node has lost its volume (D8). A paused VM would hang if it were resumed there, so it
+ * migrates paused and resumes on the target. Returns false if the normal steps apply instead.
  */
 static bool leaves_paused(struct decide *d, const struct vm *vm, const struct op *o)
 {
@@ -67,7 +67,7 @@ static bool leaves_paused(struct decide *d, const struct vm *vm, const struct op
     return true;
 }
 
-/* D13: it arrives paused, on placeholders. */
+/* Migrates a VM together with its exclusive volume. The VM arrives paused, on placeholders (D13). */
 static void leave_with_volume(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char why[TEXT_SIZE];
@@ -85,7 +85,8 @@ static void leave_with_volume(struct decide *d, const struct vm *vm, const struc
 static void leave(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct rule *guests = member_rule(vm);
-    /* D4: its definition is committed before it resumes on the target. */
+    /* If the firmware state moves too, the VM arrives paused, so that its new definition is committed
+     * before it resumes (D4). */
     bool follows = vm->copy != NULL && copy_has_later(vm->copy), paused;
     bool direct = !follows && d->s->opt.live_arrival == ARRIVE_DIRECT;
     char why[TEXT_SIZE];
@@ -100,7 +101,7 @@ static void leave(struct decide *d, const struct vm *vm, const struct op *o)
                     decide_node_name(d, from), decide_node_name(d, to));
         return;
     }
-    paused = !direct || !vm_locks_proven(d->s, vm, from, to); /* C5, also for a guest cluster */
+    paused = !direct || !vm_locks_proven(d->s, vm, from, to); /* C5 applies to guest cluster members too */
     if (paused && (o->flags & EVF_LOSS) == 0 && member_pauses_too_long(d->s, vm, why)) {
         decide_op_failed(d, o, why);
         return;
@@ -133,10 +134,10 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
         decide_op_failed(
             d, o, "the VM was suspended manually, so only quick migration (save and restore) can move it");
     } else if (c->obs == OBS_PAUSED) {
-        bring_up(d, vm, o); /* arrived, or left behind paused: it exists here alone (C5) */
+        bring_up(d, vm, o); /* the only copy is paused, on the target or the source (C5) */
     } else if (c->node != o->from) {
         decide_op_end(d, o, OPS_DONE, "the VM is running on the target node");
-    } else if (vm_stuck_live(vm) != NULL) { /* that became known since it began */
+    } else if (vm_stuck_live(vm) != NULL) { /* discovered after the operation began */
         text_format(why, sizeof why, STUCK, WHY_STUCK(vm));
         decide_op_failed(d, o, why);
     } else if (op_is_spent(o)) {

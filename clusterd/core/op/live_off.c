@@ -1,7 +1,7 @@
 /*
- * live_off.c - live migration can be switched off for a node (REQ-L5), say for one whose processors or
- * network cards do not bear it: then no VM leaves it live, and none comes so. The same holds for one without
- * certificates where migration_transport=tls.
+ * live_off.c - nodes that take no part in live migration, as source or target (REQ-L5). An operator can
+ * disable it for a node, for example if the node's CPUs or network cards are unsuitable. With
+ * migration_transport=tls, nodes without certificates are excluded too. This file also applies `node set`.
  */
 #include "core/volume/default_volume.h"
 #include "core/op/op.h"
@@ -87,7 +87,7 @@ bool live_goes_not_to(const struct decide *d, const struct vm *vm, uint32_t node
     if ((d->live_closed & NODE_BIT(node)) == 0 || vm->claims != 1 || vm_claim(vm, node) != NULL) {
         return false;
     }
-    if (o != NULL && o->kind == OP_STORAGE) { /* D4: the cluster's own migration of the firmware state */
+    if (o != NULL && o->kind == OP_STORAGE) { /* an automatic live migration moves the firmware state (D4) */
         return o->to == 0 || o->to == o->from;
     }
     drain = state_op(d->s, d->s->node[vm->claim[0].node].op);

@@ -1,4 +1,4 @@
-/* member.c - what adding and removing a node share: the journal changes its members itself (A9). */
+/* member.c - helpers for adding and removing a node. The journal changes its own membership (A9). */
 #include "core/node/certificate.h"
 #include "core/fence/disk_fence.h"
 #include "core/network/network.h"
@@ -31,7 +31,7 @@ struct op *member_op(struct apply *a, const struct node *n, enum op_kind kind)
     return o != NULL && o->kind == kind && o->state < OPS_DONE ? o : NULL;
 }
 
-/* Others that are being removed are no owners any more. */
+/* Other nodes that are being removed do not count as possible owners either. */
 int member_check_rules(struct apply *a, const struct node *n)
 {
     node_set leaving = NODE_BIT(n->id) | state_leaving(a->s);
@@ -66,7 +66,7 @@ void member_forget(struct apply *a, struct node *n)
         vm->unseen &= ~NODE_BIT(id);
         vm->owner = vm->owner == id ? 0 : vm->owner;
         vm->home = vm->home == id ? 0 : vm->home;
-        vm->disk_only_on = vm->disk_only_on == id ? 0 : vm->disk_only_on; /* nobody has that disk any more */
+        vm->disk_only_on = vm->disk_only_on == id ? 0 : vm->disk_only_on; /* that disk is now on no node */
         vm_host_forget(vm, id);
         copy_node_down(vm, id);
     }

@@ -1,4 +1,7 @@
-/* migrate.c - a VM moves to another node: how (live.c, quick.c, restart.c, move.c) and where to. */
+/*
+ * migrate.c - applies `vm migrate`: chooses the method (live.c, quick.c, restart.c, move.c) and the target
+ * node.
+ */
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
@@ -52,7 +55,8 @@ enum op_kind migrate_way(const struct state *s, const struct vm *vm, enum migrat
     return migrate_method(s, vm, mode, to).kind;
 }
 
-/* A restart moves one running VM. A group or an exclusive volume needs a drain with --blocked shutdown. */
+/* Whether migration by restart is possible. It moves only a single running VM; a group or an exclusive
+ * volume needs a drain with --blocked shutdown. */
 static bool may_restart(const struct apply *a, const struct vm *vm)
 {
     return a->s->level >= op_row(OP_RESTART)->since && migrate_mode_asked(a->e) == MIG_AUTO &&
@@ -105,7 +109,7 @@ static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind
         return RC_REFUSED;
     }
     closed = *kind == OP_LIVE ? live_lacks_tls(a->s, vm->claim[0].node, a->e->to) : NULL;
-    if (closed != NULL) { /* nobody else may read its memory: that is not for the cluster to go round */
+    if (closed != NULL) { /* TLS is required, so do not silently use another method */
         (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated over TLS: node '%s': %.300s", vm->name,
                      closed->name, closed->certificate);
         advise(a, "use --quick for quick migration (save and restore), or allow other transports: clusterctl "
@@ -137,7 +141,7 @@ void migrate_take_way(const struct apply *a, struct op *o)
     text_copy(o->method, sizeof o->method, event_get(a->e, "method") ? event_get(a->e, "method") : "");
 }
 
-/* Records why the migration is a quick one. */
+/* Records in o->why that quick migration is used because the VM cannot migrate live. */
 static void note_stuck(const struct state *s, const struct vm *vm, struct op *o)
 {
     const char *until = WORDING(s, " until the VM is restarted", " before it has been restarted");
@@ -192,11 +196,11 @@ int migrate_begin(struct apply *a)
     }
     balance_begins(a, o);
     vm_begins_anew(vm);
-    vm->home = 0; /* the operator has a new place in mind */
+    vm->home = 0; /* a manual migration cancels the failback */
     return 0;
 }
 
-/* ---- where to ---- */
+/* ---- choosing the target ---- */
 
 bool op_own_choice(const struct op *o)
 {
@@ -211,7 +215,8 @@ bool op_to_there_only(const struct state *s, const struct op *o)
                           (parent != NULL && (parent->kind == OP_RESUME || parent->kind == OP_TOGETHER)));
 }
 
-/* It was begun by a drain or failback, and since then its owner has forbidden that; or it cannot. */
+/* Whether the running VM cannot be moved, or was set to migration=none after the cluster began this
+ * migration. */
 static bool may_not_move(const struct vm *vm, const struct op *o)
 {
     bool confirmed = o->kind == OP_RESTART && !op_own_choice(o);
@@ -221,7 +226,8 @@ static bool may_not_move(const struct vm *vm, const struct op *o)
             (op_own_choice(o) && vm->set.migration == MIG_NONE && vm->claim[0].obs == OBS_RUNNING));
 }
 
-/* This round has ended another part of the same move as failed. The state does not show that yet. */
+/* Whether this round has failed another part of the same move-together operation. The state does not show
+ * that yet. */
 static bool sibling_fails(const struct decide *d, const struct op *part)
 {
     for (unsigned i = 0; d->out != NULL && op_is_together(d->s, part) && i < d->out->n; i++) {
@@ -260,7 +266,8 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
         bool says;
 
         to = place_fits(d, vm, o->to, &p, &soon, reason) ? o->to : 0;
-        /* For which other VM's sake it moves, or why it has fallen back to quick migration. */
+        /* Keep the operation's reason if it names the VM that this one follows, or explains a fallback to
+         * quick migration. */
         says = to != 0 && (op_is_together(d->s, o) ||
                            (!op_own_choice(o) && o->why[0] != '\0' && o->state == OPS_RUNNING));
         text_format(why, TEXT_SIZE, "%.240s%snode '%s': %.250s", says ? o->why : "", says ? "; " : "",

@@ -1,4 +1,4 @@
-/* move.c - a VM that is off belongs to another node from now on. migrate.c begins it. */
+/* move.c - assigns a stopped VM to another node. migrate.c begins the operation. */
 #include "core/op/op.h"
 
 void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, uint32_t avoid, uint32_t prefer,
@@ -11,7 +11,8 @@ void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, ui
     uint32_t to;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        d->used.mib[id] += d->off_mib[id]; /* else all would go to one node, and start there */
+        /* Count this round's assignments, or all VMs would go to one node. */
+        d->used.mib[id] += d->off_mib[id];
     }
     to = place_choose(d, vm, &p, &soon, why);
     d->used = used;

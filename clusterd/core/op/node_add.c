@@ -1,11 +1,11 @@
-/* node_add.c - a node is added to the members (A9). */
+/* node_add.c - adds a node to the cluster (A9). */
 #include "core/network/address.h"
 #include "core/op/op.h"
 
 /*
- * A9: no ring of corosync lasts where some of it do not know each other. Who is away while a node is added
- * comes back with an old corosync.conf, hears the others, and does not know the new one: then nobody has a
- * quorum. So all are there when one is added, or are members no more.
+ * Rejects the addition while any member is absent (A9). That member would return with an old corosync.conf
+ * that lacks the new node. corosync cannot form a stable membership if some nodes do not know each other,
+ * so the cluster would lose quorum.
  */
 static int check_all_there(struct apply *a)
 {
@@ -66,7 +66,7 @@ static int begin(struct apply *a)
     }
     text_copy(n->address, sizeof n->address, address);
     a->s->listed = a->index;
-    a->s->lingering = 0; /* all are here */
+    a->s->lingering = 0; /* all nodes are present, so all get the new corosync.conf */
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         a->s->node[id].unlisted = a->s->node[id].id != 0 && id != n->id;
     }
@@ -84,7 +84,7 @@ int apply_node_added(struct apply *a)
     return 0;
 }
 
-/* Only while not all know of the new node. */
+/* Cancelling is possible only until every node lists the new node in its corosync.conf. */
 static int cancel(struct apply *a, struct op *o)
 {
     struct node *n = state_node(a->s, o->node);

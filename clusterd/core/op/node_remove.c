@@ -1,10 +1,10 @@
-/* node_remove.c - a node is removed from the members (A9); nothing may be left there. */
+/* node_remove.c - removes an empty node from the cluster (A9). */
 #include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
 
 #include <string.h>
 
-/* Nothing may be forgotten of a node while something of it may live (C1). */
+/* Rejects the removal while a VM, a mounted exclusive volume or a job may still be on the node (C1). */
 static int check_empty(struct apply *a, const struct node *n)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
@@ -35,7 +35,7 @@ static int check_empty(struct apply *a, const struct node *n)
         const struct job *j = &a->s->job[i];
         enum subject about = job_row(j->kind)->subject;
 
-        /* D3: a VM that is off, and whose files it copies, is not there; its volumes are let go with it. */
+        /* A job may copy a stopped VM's files without a claim (D3). Volume jobs are dropped with the node. */
         if (j->to == n->id || (j->node == n->id && about != OF_VOLUME)) {
             (void)reject(a, RC_REFUSED, "node '%s' is still busy with an action: %s '%s'", n->name,
                          job_noun(j->kind), j->subject);
@@ -53,7 +53,7 @@ static int begin(struct apply *a)
     struct op *o;
 
     if (n == NULL && a->e->node != 0 && a->e->subject[0] != '\0') {
-        /* a member since the first creation that has never come: only the journal knows it */
+        /* An initial member that never joined is known only to the journal. */
         return member_take_place(a, OP_NODE_REMOVE) != NULL ? 0 : a->out->rc;
     }
     if (n == NULL) {
@@ -96,7 +96,7 @@ static int begin(struct apply *a)
         return a->out->rc;
     }
     n->op = o->id;
-    n->mode = MODE_DRAINED; /* should it come back meanwhile, it gets nothing to do */
+    n->mode = MODE_DRAINED; /* so that the node gets no VMs if it returns meanwhile */
     return 0;
 }
 

@@ -1,7 +1,9 @@
 /*
- * op.h - what operations do. Each kind has a file here, which exports one driver; its row in core/kinds.h
- * names it. What several share: vm.c (checks of commands about a VM), launch.c (bringing a VM up), migrate.c
- * (where it moves to).
+ * op.h - the interface of operations.
+ *
+ * Each kind of operation has a file in this directory that exports one driver, named by its row in
+ * core/kinds.h. Shared code is in vm.c (checks of VM commands), launch.c (starting a VM) and migrate.c
+ * (choosing a target).
  */
 #ifndef CLUSTERD_CORE_OP_OP_H
 #define CLUSTERD_CORE_OP_OP_H
@@ -11,208 +13,230 @@
 
 enum power { POWER_UNKNOWN, POWER_ON, POWER_OFF };
 
-#define RESUME_QUIET 1 /* op->phase of a resume: it goes on for as long as the hours are quiet */
+#define RESUME_QUIET 1 /* op->phase of a failback that runs only during quiet_hours */
 
-/* What a kind does not need is NULL. */
+/* The callbacks of one kind of operation. Those that it does not need are NULL. */
 struct op_driver {
-    /* ---- applied, on every node alike (apply.h); an int is 0, or the event was rejected ---- */
+    /* ---- run on every node when an event is applied (apply.h); an int result is 0, or the rejection's
+     * code ---- */
 
-    /* The command with which an operator begins it (several kinds may share one): refused, or it begins. */
+    /* The command that begins the operation; several kinds may share one. begin() validates and applies
+     * it. */
     enum event_kind command;
     int (*begin)(struct apply *a);
-    /* Where kinds share a command: what this one is refused for besides. */
+    /* Additional checks for this kind, if several kinds share a command. */
     int (*check)(struct apply *a, const struct vm *vm);
-    /* The cluster begins it by itself (EV_OP_BEGIN). NULL: as any operation of a VM. */
+    /* Begins the operation on the cluster's own decision (EV_OP_BEGIN). NULL: the generic code for VMs
+     * does that. */
     int (*decided)(struct apply *a);
-    /* It was scheduled, and has just become OPS_RUNNING. missed: why it should not run; or NULL. */
+    /* Called when a scheduled operation has become OPS_RUNNING. `missed` is why it should not run, or
+     * NULL. */
     void (*due)(struct apply *a, struct op *o, const char *missed);
-    /* An operator cancels it. When it has not ended then, it ends as any other does. */
+    /* Called when an operator cancels the operation. Unless this finishes it, the generic cancellation
+     * follows. */
     int (*cancel)(struct apply *a, struct op *o);
-    /* It has not brought its VM where that was to be (cancelled: an operator wanted that): the VM is wanted
-     * as it is now, or the cluster would begin it anew by itself. */
+    /* Called if the operation did not reach its goal; `cancelled` means by an operator. Adjusts the VM's
+     * desired state to the actual one, so that the cluster does not retry automatically. */
     void (*undone)(struct vm *vm, bool cancelled);
-    /* What follows its end, whichever that is. */
+    /* Called after the operation has finished, with any outcome. */
     void (*ended)(struct apply *a, const struct op *o);
-    /* The fence device that it has asked about the power of j->to has answered, or why it has not. */
+    /* Receives a fence device's answer about the power of node j->to. For POWER_UNKNOWN, `why` is the
+     * error. */
     void (*power)(struct apply *a, struct op *o, const struct job *j, enum power said, const char *why);
 
-    /* ---- decided, by the coordinator (decide.h): the one next step, or the end ---- */
+    /* ---- run on the coordinator (decide.h): emit the next step, or finish the operation ---- */
 
     void (*next)(struct decide *d, const struct op *o);
-    void (*next_of_vm)(struct decide *d, const struct vm *vm, const struct op *o); /* its claims are clear */
+    /* Used instead of next() for a VM's operation, once the VM's claims are unambiguous. */
+    void (*next_of_vm)(struct decide *d, const struct vm *vm, const struct op *o);
 };
 
 #define X(kind, number, driver, ...) extern const struct op_driver driver;
 OP_LIST(X)
 #undef X
 
-/* An operator cancelled it, or its tries are used up (L2): its row has how many. */
+/* Whether the operation was cancelled, or has used up the attempts that its row in kinds.h allows (L2). */
 bool op_is_spent(const struct op *o);
 
-/* ---- vm.c: what commands about a VM check alike ---- */
+/* ---- vm.c: checks shared by VM commands ---- */
 
-/* The VM that the command names; NULL: rejected, there is none. */
+/* Returns the VM that the command names. If it does not exist, rejects the command and returns NULL. */
 struct vm *the_vm(struct apply *a);
 int vm_not_busy(struct apply *a, const struct vm *vm);
 #define STUCK         "live migration is not possible%s: %.250s"
 #define WHY_STUCK(vm) (vm)->stuck_live ? " until the VM is restarted" : "", vm_stuck_live(vm)
-/* Does the node take any VM now? May this one be put there? They say why not. */
+/* These reject the command, with a reason, if the node accepts no VMs now, or cannot take this VM. */
 int check_takes_vms(struct apply *a, uint32_t node);
 int check_target(struct apply *a, const struct vm *vm, uint32_t node);
-/* D5: refuses to bring it elsewhere than its volume, which one node mounts. */
+/* Rejects placing the VM on a node that has not mounted its exclusive volume v (D5). */
 int refuse_alone(struct apply *a, const struct vm *vm, const struct volume *v);
-/* Begins an operation of the VM. NULL: rejected. */
+/* Begins an operation on the VM. Returns NULL after a rejection. */
 struct op *vm_begin(struct apply *a, struct vm *vm, enum op_kind kind);
-/* What has failed before does not count for what an operator begins now. */
+/* Clears the VM's earlier failures, so that they do not count against a new operation. */
 void vm_begins_anew(struct vm *vm);
 /* Sets the desired state to running. */
 void vm_should_run(struct vm *vm);
 
-/* start.c: begins a start, on that node if it can be (0: any). */
+/* start.c: begins a start operation, preferably on node `to` (0: any node). */
 int vm_start(struct apply *a, struct vm *vm, uint32_t to);
 
 /* save.c: records an operator's pause that a job has found during a live migration to another site. */
 void save_note_suspended(const struct apply *a, struct vm *vm, enum obs_state seen);
 
-/* ---- arrive.c: a VM comes from a host outside of the cluster (H1) ---- */
+/* ---- arrive.c: migration from an external host (H1) ---- */
 
-/* It was added with `from_uri`: begins to bring it. */
+/* Begins to fetch a VM that was added with `from_uri`. */
 int vm_arrive(struct apply *a, struct vm *vm);
-/* An operator removes it while nobody knows where it is: his word that the other host keeps it. True: so it
- * goes out of the cluster once nothing of it is left here. */
+/* Handles `vm remove` while it is unknown where an incoming VM is: the operator confirms that the external
+ * host keeps it. Returns true in that case; the VM is then removed once no copy is left in the cluster. */
 bool vm_stays_abroad(struct apply *a, struct vm *vm);
-/* JOB_TAKE_OVER: may it begin? And what its agent has found. */
+/* These check that JOB_TAKE_OVER may begin, and apply its result. */
 int check_take_over(struct apply *a, const struct vm *vm);
 void result_take_over(struct apply *a, struct vm *vm);
 
-/* ---- leave.c: a VM goes to a host outside of the cluster (H1) ---- */
+/* ---- leave.c: migration to an external host (H1) ---- */
 
-/* JOB_HAND_OVER, JOB_ASK, JOB_RELEASE: may it begin? It has been decided. And what came of it. */
+/* For JOB_HAND_OVER, JOB_ASK and JOB_RELEASE: these check that the job may begin, record its start, and
+ * apply its result. */
 int check_away(struct apply *a, const struct vm *vm);
 void away_begins(struct apply *a, struct vm *vm, enum job_kind kind);
 void away_result(struct apply *a, struct vm *vm, const struct job *j);
-/* D3: the files that the job's result lists as "behind" are to be deleted. */
+/* Schedules the files that the job's result lists as "behind" for deletion (D3). */
 void away_note_waste(struct apply *a, struct vm *vm);
-/* D3: its old files were tried to be deleted. */
+/* Records that the deletion of the VM's old files was attempted (D3). */
 void away_has_deleted(struct apply *a, struct vm *vm);
-/* An operator removes a VM that may be there, so its operation ends: his word that it is that host's. */
+/* Handles `vm remove` for a VM that may be on the external host: cancels its operation, and leaves the VM
+ * to that host. */
 void away_is_theirs(struct apply *a, struct vm *vm);
-/* Without an operation: that host may have it, and is asked again. False: it has not. */
+/* For a VM without an operation that may be on an external host: queries that host again, and returns
+ * true. Returns false for any other VM. */
 bool decide_away(struct decide *d, const struct vm *vm);
 
-/* ---- launch.c: bringing a VM up, cold or from its saved state ---- */
+/* ---- launch.c: starting or restoring a VM ---- */
 
 /*
- * A start is free for it there. L1: one during whose last start a node went down is started alone, so that it
- * is known which one it was if that happens again.
+ * Whether the node has a free start slot for the VM. If a node crashed during the VM's last start, the VM
+ * starts alone, so that another crash can be attributed to it (L1).
  */
 bool decide_may_start(const struct decide *d, const struct vm *vm, uint32_t node);
-/* Starts or restores it there when a start is free; its place is taken in any case. */
+/* Starts or restores the VM on the node if a start slot is free. Reserves the VM's capacity there in any
+ * case. */
 void decide_launch(struct decide *d, const struct vm *vm, uint32_t node, const char *why);
-/* It is down, and nothing can start it now: no operation waits for it to run (L2). */
+/* Whether the VM is down and cannot be started now, so that no operation should wait for it (L2). */
 bool starts_nowhere(const struct decide *d, const struct vm *vm);
-/* The next step towards running, for every operation after which the VM runs. */
+/* Decides the next step towards a running VM, for every operation that leaves the VM running. */
 void bring_up(struct decide *d, const struct vm *vm, const struct op *o);
 
-/* ---- order.c: who starts before whom, and how many at a time ---- */
+/* ---- vm/order.c: start order (start_after) and start limits per volume ---- */
 
-/* The VM's start_after is to be that list: 0, or rejected. */
+/* Validates `list` as the VM's new start_after setting. Returns 0, or rejects the command. */
 int order_check(struct apply *a, const char *vm, const char *list);
-/* It is about to be started cold: its volumes count it. */
+/* Counts a cold start of the VM against the start limits of its volumes. */
 void order_started(struct apply *a, const struct vm *vm);
-/* L1: that start has brought up nothing: it takes no other VM's turn. */
+/* Removes a start that left no QEMU from that count, so that it delays no other VM (L1). */
 void order_unstarted(struct apply *a, const struct vm *vm, const struct job *j);
-/* DL_ORDER, DL_BOOT */
+/* These apply the timers DL_ORDER and DL_BOOT. */
 int deadline_order(struct apply *a);
 int deadline_boot(struct apply *a);
-/* The first VM that this one waits for before it starts; NULL: none. d: NULL where only the state is known.
- */
+/* Returns the first VM that this VM must wait for before it starts, or NULL. d is NULL outside a round of
+ * decisions. */
 const struct vm *order_waits_for(const struct state *s, const struct decide *d, const struct vm *vm);
-/* For so long no more VMs start from the volume; 0: some may. */
+/* Returns how long the volume allows no further start, or 0 if it allows one now. */
 uint32_t order_full_ms(const struct state *s, const struct volume *v);
-#define BOOT_MS 20000 /* a guest reads most from its disks while it boots */
-/* How many VMs may start from the volume within BOOT_MS; 0: any number. */
+#define BOOT_MS 20000 /* window for start limits: how long a booting guest loads its disks */
+/* Returns how many VMs may start from the volume within BOOT_MS, or 0 if there is no limit. */
 uint32_t order_most_starts(const struct state *s, const struct volume *v);
-/* What v->slow becomes after a write that took so long. */
+/* Returns the new value of v->slow after a write with this latency. */
 uint32_t order_slow_after(const struct state *s, const struct volume *v, uint64_t latency_ms);
-/* A round begins: what each volume bears already. */
+/* Counts the VMs that are booting from each volume, at the start of a round of decisions. */
 void order_count(const struct state *s);
-/* Whether it may start now; that it does; and what it waits for, as a note. */
+/* order_lets() says whether the VM may start now, and order_take() counts its start. order_say() records
+ * what the VM waits for, and returns whether it waits. */
 bool order_lets(const struct decide *d, const struct vm *vm);
 void order_take(const struct decide *d, const struct vm *vm);
 bool order_say(struct decide *d, const struct vm *vm);
-/* It starts all the same, for one that it starts after does not come: why names that, too. */
+/* Appends a remark to `why` if the VM starts although a VM in its start_after list is not running. */
 void order_say_without(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
-/* These VMs are looked at in a round: what they start after is as important as they are, until its end. */
+/* For one round of decisions, order_lift() raises the priority of the VMs that these VMs must start after.
+ * order_lift_end() undoes that. */
 void order_lift(const struct state *s, struct vm *const *vm, unsigned n);
 void order_lift_end(const struct state *s, struct vm *const *vm, unsigned n);
-/* Its priority for a start; why it is more than its own is added to the reason. */
+/* order_priority() returns the VM's start priority, which may be inherited. order_say_ahead() appends the
+ * reason for an inherited priority to `why`. */
 uint32_t order_priority(const struct vm *vm);
 void order_say_ahead(const struct vm *vm, char why[TEXT_SIZE]);
-/* Its host goes down: a VM that starts after it, and is shut down there before it; NULL: none. */
+/* When the host shuts down, returns a VM there that depends on this one and must stop first, or NULL. */
 const struct vm *order_stops_first(const struct decide *d, const struct vm *vm, const struct op *drain);
 
-/* ---- migrate.c: where a VM moves to ---- */
+/* ---- migrate.c: the method and target of a migration ---- */
 
-/* EV_CMD_VM_MIGRATE */
+/* Applies EV_CMD_VM_MIGRATE. */
 int migrate_begin(struct apply *a);
-/* May the VM move as that command says, wherever to, and how? What the operation keeps of it. */
+/* migrate_check() validates the command for any target, and returns the kind of operation in *kind.
+ * migrate_take_way() stores the requested mode and method in the operation. */
 int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind);
 void migrate_take_way(const struct apply *a, struct op *o);
-/* How `vm migrate` moves a VM (to: 0 for any node). The reason is static text, or the VM's own. */
+/* How `vm migrate` would move a VM to node `to` (0: any node). The strings are static, or borrowed from
+ * the state. */
 struct migrate_method {
     enum op_kind kind;
     const char *reason;
-    const char *detail; /* follows the reason */
+    const char *detail; /* appended to the reason */
 };
 struct migrate_method migrate_method(const struct state *s, const struct vm *vm, enum migration_mode mode,
                                      uint32_t to);
 enum migration_mode migrate_mode_asked(const struct event *e);
-/* The kind alone. */
+/* Returns only the kind from migrate_method(). */
 enum op_kind migrate_way(const struct state *s, const struct vm *vm, enum migration_mode mode, uint32_t to);
-/* The cluster itself began the operation, and chose where to. */
+/* Whether the cluster, rather than an operator, began the operation and chose its target. */
 bool op_own_choice(const struct op *o);
-/* A move to there or not at all: an operator said where to, or it goes home. */
+/* Whether only o->to is acceptable as the target, as when an operator named it or the VM fails back. */
 bool op_to_there_only(const struct state *s, const struct op *o);
-/* The target of a move, or 0 with the operation ended or a note. */
+/* Returns the target of a migration that may begin now. Otherwise returns 0, after finishing the operation
+ * or recording what it waits for. */
 uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, uint32_t from,
                      char why[TEXT_SIZE]);
 
-/* ---- together.c: VMs that rules keep together move as one ---- */
+/* ---- together.c: VMs that migrate as a group ---- */
 
-/* To move it (to: 0: anywhere) is to move others as well. That begins, or it is part of what has begun. */
+/* together_moves() says whether migrating the VM to `to` (0: any node) requires moving other VMs too.
+ * together_begin() begins that operation, or joins a running one. */
 bool together_moves(const struct state *s, struct vm *vm, uint32_t to);
 int together_begin(struct apply *a, struct vm *vm);
-/* The move that is under way of all that rules keep together with the VM; NULL: there is none. */
+/* Returns the unfinished move-together operation that includes the VM, or NULL. */
 struct op *together_of(const struct state *s, const struct vm *vm);
-/* The VMs of that move, the named one first. */
+/* Lists the VMs of a move-together operation, the named one first, and returns their number. */
 unsigned together_vms(const struct state *s, const struct op *o, struct vm *out[RULE_VMS_MAX]);
-/* The VM belongs to such a move that includes exclusive volumes. */
+/* Whether the VM is in a move-together operation that also moves exclusive volumes. */
 bool together_takes_volume(const struct state *s, const struct vm *vm);
-/* The target of this operation is unusable: if it is a part of such a move, that is not tried again. */
+/* Called when an operation's target is unusable. If it is part of a move-together operation, the group
+ * moves back without a retry. */
 void together_give_up(const struct state *s, const struct op *part);
-/* The operation is a part of such a move: the others follow, wherever they are now. */
+/* Whether the operation is part of a move-together operation. */
 bool op_is_together(const struct state *s, const struct op *o);
-/* Another one stays, or has failed, and the VM has not left yet: it waits until all of them try again. */
+/* Whether the VM must stay on its source until the group's next attempt, because another VM stays or has
+ * failed. */
 bool together_waits(const struct state *s, const struct vm *vm, const struct op *part);
 void together_part_begins(struct op *o, struct op *part);
 void together_part_ends(struct apply *a, const struct op *part, enum op_state st, const char *error);
 
-/* quick.c: the guest runs on while its memory is written, at least towards some node. */
+/* quick.c: whether the VM could keep running during its save, for at least one target node. */
 bool quick_runs_on(const struct decide *d, const struct vm *vm);
-/* fallback.c: the setting or option by which this live migration would continue as a quick migration after a
- * failure; NULL: it would not. busy: the guest changes its memory too fast. */
+/* fallback.c: returns the setting or option that would turn this live migration into a quick migration
+ * after a failure, or NULL. `busy` means that the guest dirties its memory too fast. */
 const char *fallback_cause(const struct state *s, const struct vm *vm, const struct op *o, bool busy);
-/* The job has failed, for this reason. True: its operation continues as a quick migration. */
+/* Handles a migration job that failed with the error `why`. Returns true if its operation continues as a
+ * quick migration. */
 bool fallback_to_quick(struct apply *a, const struct vm *vm, const struct job *j, const char *why);
 
-/* move.c: a VM that is off leaves a node, for its own move (o) or a drain (op). */
+/* move.c: assigns a stopped VM to another node. `o` is its own move operation, or NULL in a drain; `op` is
+ * the ID of the operation that the assignment serves. */
 void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, uint32_t avoid, uint32_t prefer,
                    uint64_t op);
 
 /* ---- schedule.c: operations that wait for a time ---- */
 
-/* Schedules a new operation that is no VM's, if the command's at_ms is in the future. Returns whether. */
+/* Schedules a new node operation if the command's at_ms is in the future. Returns whether it did. */
 bool schedule_op(struct apply *a, struct op *o);
 void schedule_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int deadline_schedule(struct apply *a);
@@ -220,109 +244,118 @@ void schedule_forget_node(struct apply *a, uint32_t node);
 
 /* ---- drain.c ---- */
 
-/* The running operation o drains the node from now on. */
+/* Puts the node into draining mode on behalf of the running operation o. */
 void drain_start(struct apply *a, struct node *n, const struct op *o, bool until_boot);
 
-/* ---- drain_vm.c: how one VM leaves a node that is being drained ---- */
+/* ---- drain_vm.c: how one VM leaves a draining node ---- */
 
-/* How it moves by its own settings, if it can be saved. OP_NONE: not while it runs. */
+/* Returns how the VM moves according to its own settings, assuming that it can be saved. OP_NONE: it
+ * cannot move while it runs. */
 enum op_kind vm_own_way(const struct decide *d, const struct vm *vm);
-/* The same in this drain, whether or not another node can take it. */
+/* Like vm_own_way(), but also considers the drain's mode. Ignores whether any node can take the VM. */
 enum op_kind drain_way(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* Its first attempts are live migrations: that is its way, or it cannot be saved. */
+/* Whether the drain first tries to migrate the VM live, by preference or because it cannot be saved. */
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* How a VM is to leave its node in a drain, and how it would if the drain had time; OP_NONE: it may not move.
- */
+/* These return the operation by which the VM leaves its node, or OP_NONE if it may not move.
+ * drain_usual_kind() ignores the drain's deadline. */
 enum op_kind drain_usual_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
 enum op_kind drain_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* Where this drain has failed to put it; none when no other node could take it. */
+/* Returns the targets on which this drain has failed for the VM, or the empty set if no other target
+ * remains. */
 node_set drain_tried(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* L2: it is down though this drain has not ended it, and starts nowhere: only its owner changes, as that of a
- * VM that is off. What the drain itself has ended has to run again first (L1). */
+/* Whether the VM is down for reasons unrelated to this drain, and starts nowhere. The drain then only
+ * reassigns it, like a stopped VM (L2). A VM that the drain itself stopped must run again first (L1). */
 bool drain_gives_up(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* The drain may shut it down, to start elsewhere or because its host goes down. */
+/* Whether the drain may shut the VM down, to restart it elsewhere or because the host is going down. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* L1: blocked=shutdown ends it in one place to start it in another, not to leave it off. */
+/* Whether the VM would not restart automatically. --blocked shutdown must not leave a VM off (L1). */
 bool would_stay_off(const struct decide *d, const struct vm *vm);
-/* How a running VM leaves its node now, and where to. With OP_NONE, `why` has the obstacle, and *soon says
- * that it may go away by itself. */
+/* Returns how a running VM leaves its node now, and its target in *to. For OP_NONE, `why` has the
+ * obstacle, and *soon says whether it may be temporary. */
 enum op_kind drain_next(const struct decide *d, const struct vm *vm, const struct op *drain, uint32_t *to,
                         bool *soon, char why[TEXT_SIZE]);
-/* The VM's own next step in a drain; the same where a node cannot tell whether it exists there. */
+/* These decide the VM's next step in a drain. drain_torn() handles a VM whose state on some node is
+ * unknown. */
 void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain);
 void drain_torn(struct decide *d, const struct vm *vm);
-/* It keeps its node from being drained and will not leave it by itself; note says why. */
+/* Whether the VM blocks the drain until an operator intervenes. If so, d->note says why. */
 bool drain_blocked(struct decide *d, const struct vm *vm, const struct op *drain);
-/* A half of it that a migration has left does not end, whatever is tried, or what there is of it cannot be
- * seen: nothing waits for that (L2). */
+/* Whether a migration leftover of the VM cannot be stopped, or its state cannot be determined, despite
+ * repeated attempts. Operations do not wait for such a VM (L2). */
 bool half_stays(const struct vm *vm);
 
-/* ---- drain_time.c: when they will have left ---- */
+/* ---- drain_time.c: drain forecasts ---- */
 
-/* A round begins: vm->leaves of all VMs on nodes that are being drained. */
+/* Computes vm->leaves for all VMs on draining nodes, at the start of a round of decisions. */
 void drain_look_ahead(struct decide *d);
-/* The VM's operation that serves the drain begins with what is foreseen. begins may be NULL. */
+/* Adds the VM's forecast to `begins`, the event that begins its part of the drain. `begins` may be NULL. */
 void drain_say_when(struct decide *d, const struct vm *vm, const struct op *drain, struct event *begins);
-/* "; the drain took 12 s (deadline: 20 s, estimate: 14 s); …"; empty where nothing was. */
+/* Writes a summary such as "; the drain took 12 s (deadline: 20 s, estimate: 14 s); …", or "" if the drain
+ * had no deadline or no forecast. */
 void drain_say_outcome(const struct state *s, const struct op *drain, char out[TEXT_SIZE]);
-/* It waits for its turn in a drain that has a time, and would be late by now: it ends, to go another way. */
+/* Cancels a queued migration that would miss the drain's deadline, so that a faster method is used.
+ * Returns whether it did. */
 bool drain_goes_otherwise(struct decide *d, const struct vm *vm, const struct op *o);
 
-/* The live migration ends early enough for it to go by way of the storage instead, in a drain that has a
- * time. */
+/* In a drain with a deadline, limits the live migration job's time so that a quick migration can still
+ * finish in time. */
 void drain_bounds(struct decide *d, const struct vm *vm, const struct op *o, struct event *job);
 
-/* ---- slots.c: how many moves at once ---- */
+/* ---- slots.c: limits on simultaneous migrations ---- */
 
-/* From a node, and to it. */
+/* Returns how many migrations may leave the node simultaneously. The same number may arrive. */
 uint32_t moves_at_once(const struct state *s, uint32_t node);
-/* Takes a place among the moves of both; false: there is none, and note says so. */
+/* Takes a migration slot on both nodes. Returns false, with the reason in d->note, if one is not free. */
 bool move_slot(struct decide *d, uint32_t from, uint32_t to);
 
-/* ---- live_off.c: live migration is switched off for a node ---- */
+/* ---- live_off.c: nodes without live migration ---- */
 
 int cmd_node_set(struct apply *a);
-/* The first of both for which it is; NULL: none. */
+/* Returns the first of the two nodes on which live migration is disabled, or NULL. */
 const struct node *live_is_off(const struct state *s, uint32_t from, uint32_t to);
-/* The first of both that has no certificate, and needs one for it; NULL: none. */
+/* Returns the first of the two nodes that lacks the certificate required by migration_transport=tls, or
+ * NULL. */
 const struct node *live_lacks_tls(const struct state *s, uint32_t from, uint32_t to);
-/* All nodes of either kind, and why one is of them. */
+/* live_closed() returns the nodes excluded for either reason, and live_off_say() writes the reason for one
+ * node. */
 node_set live_closed(const struct state *s);
 void live_off_say(const struct node *n, char why[TEXT_SIZE]);
-/* No VM can leave the node live: it is switched off there, or at all others. */
+/* Whether no VM can leave the node live, because this node or all other available nodes are excluded. */
 bool live_leads_nowhere(const struct decide *d, uint32_t from);
-/* The VM moves live, and does not come to that node so. */
+/* Whether the VM would migrate live, and the node is excluded as a target for that. */
 bool live_goes_not_to(const struct decide *d, const struct vm *vm, uint32_t node);
 
 /* ---- drain_remedy.c ---- */
 
-/* What would let it leave its node, which is being drained, or was and could not be emptied. Empty: it can,
- * or nothing is known that would. */
+/* Writes a hint on how to unblock a VM that cannot leave its draining node. Writes "" if the VM can leave,
+ * or no remedy is known. */
 void drain_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE]);
 
 /* ---- resume.c ---- */
 
-/* The node accepts VMs again. keep_homes: the VMs that were drained from it may still fail back. */
+/* Lets the node accept VMs again. With keep_homes, the VMs that were drained from it may still fail back. */
 void resume_node(const struct apply *a, struct node *n, bool keep_homes);
-/* A failback leaves it where it is: it runs, and may not move then. */
+/* Whether a failback skips the VM, because it is running and cannot or should not migrate back. */
 bool stays_from_home(const struct decide *d, const struct vm *vm);
-/* failback=later: in the quiet hours the VMs of that node go home. */
+/* Begins the node's postponed failback (--failback later) during the quiet hours. */
 void failback_decide(struct decide *d, const struct node *n);
-/* The VM's own next step in a failback. */
+/* Decides the VM's next step in a failback. */
 void go_home(struct decide *d, const struct vm *vm, const struct op *resume);
 
 /* ---- sleep.c: power saving (N7) ---- */
 
-/* The node has a fence device or an address for Wake-on-LAN. */
+/* Whether the node has a power fence device or a Wake-on-LAN address. */
 bool sleep_can_wake(const struct state *s, const struct node *n);
-/* The running nodes, with and without these, keep quorum if spare_nodes of them fail, and at least one. */
+/* Whether the running nodes, plus `with` and minus `without`, keep quorum after spare_nodes failures (at
+ * least one). */
 bool sleep_keeps_quorum(const struct state *s, node_set with, node_set without);
-/* A drain with EVF_SLEEP begins, or has ended. */
+/* These handle the start and the completion of a drain with EVF_SLEEP. */
 int sleep_begin(struct apply *a);
 void sleep_drain_ended(struct apply *a, struct node *n, const struct op *drain);
 /* Powers the node off once it is drained. */
 void sleep_decide(struct decide *d, const struct node *n);
-/* JOB_POWER_OFF, JOB_POWER_ON, JOB_WAKE_ON_LAN. failure: NULL if the job has succeeded. */
+/* These handle JOB_POWER_OFF, JOB_POWER_ON and JOB_WAKE_ON_LAN. `failure` is NULL if the job has
+ * succeeded. */
 bool job_is_of_sleep(enum job_kind kind);
 int sleep_apply_job(struct apply *a, enum job_kind kind);
 void sleep_job_ended(struct apply *a, const struct job *j, const char *failure);
@@ -330,51 +363,54 @@ void sleep_node_up(struct apply *a, struct node *n, bool new_boot);
 void sleep_deadlines(const struct state *s, const struct node *n,
                      void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int deadline_wake(struct apply *a);
-/* `node set NODE wake=VALUE` */
+/* Applies `node set NODE wake=VALUE`. */
 int sleep_set_wake(struct apply *a, struct node *n, const char *value);
 
 /* ---- volume_drain.c ---- */
 
-/* A file of the VM lies there, or will at its next start. */
+/* Whether the VM's current or pending definition has a file on the volume. */
 bool vm_is_on(const struct vm *vm, const struct volume *v);
-/* L2: a part of a drain was refused just now, and would be again: its VM stays, with that reason. 0, or
- * rejected. */
+/* Turns the rejection of a VM's storage migration in a volume drain into a recorded error, so that the
+ * drain does not retry forever (L2). Returns 0, or the rejection's code if it stands. */
 int volume_drain_refused(struct apply *a);
-/* A part has ended like that: what is still there of its VM stays. */
+/* Called when a VM's part of a volume drain finishes. If the VM still has files on the volume, the drain
+ * leaves them there. */
 void volume_drain_part_ends(const struct state *s, struct vm *vm, const struct op *part, enum op_state st);
 
-/* ---- storage.c: the files of a VM that move (struct vm_copy) ---- */
+/* ---- storage_next.c: the steps of a storage migration (struct vm_copy) ---- */
 
-/* The driver's. */
+/* The op_driver's next_of_vm. */
 void storage_next(struct decide *d, const struct vm *vm, const struct op *o);
-/* D2: which files its QEMU has is found out first, or waited for. */
+/* If it is unknown which files the VM's QEMU uses, schedules or awaits JOB_SETTLE, and returns true (D2). */
 bool storage_settles(struct decide *d, const struct vm *vm);
-/* What a move has left is done: old files are deleted, the firmware's follow one that is off. */
+/* Schedules the cleanup after a storage migration: deleting old files, or copying a stopped VM's firmware
+ * state. Returns whether it scheduled a job. */
 bool storage_clears_up(struct decide *d, const struct vm *vm);
-/* A node that has all volumes of the files in vm->copy; 0: none. */
+/* Returns a node that has all volumes of the files in vm->copy, or 0. `deletes` is set for JOB_DELETE. */
 uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes);
 
 /* ---- volume_remove.c ---- */
 
-/* It is to go, and this node could not unmount it: one try of the operation that removes it. */
+/* Counts a failed unmount on this node against the volume's removal, if there is one. */
 void volume_stays_mounted(struct apply *a, const struct volume *v, uint32_t node);
-/* It is not removed after all, and so its operation ends. */
+/* Fails the volume's removal for this reason, and keeps the volume. */
 void volume_keep(struct apply *a, struct volume *v, const char *why);
-/* Volumes that are to go are gone when they are mounted nowhere and nobody is at work on them. */
+/* Finishes the removal of each volume that is no longer mounted anywhere and has no running job. */
 void volumes_remove(struct apply *a);
 
-/* ---- member.c: what adding and removing a node share (A9) ---- */
+/* ---- member.c: helpers for adding and removing a node (A9) ---- */
 
-/* The node that the command names takes its free place in the state, busy with the operation that this
- * begins. NULL: rejected, and the place is free as before. */
+/* Creates the node that the command names in its free slot, and begins an operation of this kind on it.
+ * After a rejection, returns NULL and leaves the slot free. */
 struct node *member_take_place(struct apply *a, enum op_kind kind);
-/* The operation of that kind that is at work on the node (NULL: no node), or NULL. */
+/* Returns the node's unfinished operation if it has this kind, otherwise NULL. n may be NULL. */
 struct op *member_op(struct apply *a, const struct node *n, enum op_kind kind);
-/* No possible owner left would mean any (RULE_OWNERS). */
+/* Rejects removing a VM's last possible owner, because an empty set in RULE_OWNERS means any node. */
 int member_check_rules(struct apply *a, const struct node *n);
-/* Its id may be another node's one day: nothing may name it any more. */
+/* Deletes the node and every reference to it, because its ID may be reused. */
 void member_forget(struct apply *a, struct node *n);
-/* The operation's node, once the journal has it as a member, or has it no more; else NULL. */
+/* Returns the operation's node once the journal has added it (`member` is true) or removed it (false).
+ * Returns NULL until then. */
 const struct node *member_changed(struct decide *d, const struct op *o, bool member);
 
 #endif

@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#define LANES_UNKNOWN 2           /* as migrations_per_node is without a choice */
-#define MEASURE_EVERY 10          /* packed migrations: the line may have become faster */
-#define SMALL_KIB     (16 * 1024) /* what sends less says nothing of the line */
+#define LANES_UNKNOWN 2           /* simultaneous migrations until the bandwidth is measured */
+#define MEASURE_EVERY 10          /* compressed migrations until the link is measured again */
+#define SMALL_KIB     (16 * 1024) /* smaller transfers do not measure the link */
 
 static void learn(uint32_t *average, uint64_t seen)
 {
@@ -13,7 +13,8 @@ static void learn(uint32_t *average, uint64_t seen)
     *average = (uint32_t)(*average == 0 ? now : (2 * (uint64_t)*average + now) / 3);
 }
 
-/* Of a line: what is less than half of it, or more than twice as much, is another line. */
+/* Updates an average bandwidth. A value below half or above twice the average replaces it, because the
+ * link has probably changed. */
 static void learn_rate(uint32_t *average, uint64_t seen)
 {
     if (seen < *average / 2 || seen / 2 > *average) {
@@ -22,7 +23,7 @@ static void learn_rate(uint32_t *average, uint64_t seen)
     learn(average, seen);
 }
 
-/* What stands behind "KEY=", from its first digit on; NULL: there is no such figure. */
+/* Returns a pointer to the digits after "KEY=", or NULL if the key is missing. */
 static const char *find(const char *said, const char *key)
 {
     size_t len = strlen(key);
@@ -35,7 +36,7 @@ static const char *find(const char *said, const char *key)
     return NULL;
 }
 
-/* In thousandths, for some are "12.5". */
+/* Parses a decimal number such as "12.5" into thousandths. NULL gives 0. */
 static uint64_t thousandths_at(const char *at)
 {
     uint64_t n = 0, part = 1000;
@@ -57,7 +58,8 @@ uint64_t pace_figure(const char *said, const char *key)
     return thousandths_at(find(said, key)) / 1000;
 }
 
-/* pace_figure() drops the last digits of more than 1.67 TiB. Below level 7, all nodes must still do that. */
+/* Returns the "bytes" figure in KiB. pace_figure() truncates values above 1.67 TiB; below level 7 it must
+ * still be used, so that all nodes compute the same state. */
 static uint64_t sent_kib(const char *said, unsigned level)
 {
     const char *at = find(said, "bytes");
@@ -72,7 +74,7 @@ static uint64_t sent_kib(const char *said, unsigned level)
     return bytes / 1024;
 }
 
-/* "12.5" MiB/s in KiB/s. */
+/* Reads a figure in MiB/s, such as "12.5", and returns it in KiB/s. */
 static uint64_t figure_kib_s(const char *said, const char *key)
 {
     uint64_t thousandths = thousandths_at(find(said, key));
@@ -80,7 +82,8 @@ static uint64_t figure_kib_s(const char *said, const char *key)
     return thousandths < UINT32_MAX ? thousandths * 1024 / 1000 : UINT32_MAX;
 }
 
-/* peak: what it has carried at most; 0: it was not seen, for all memory was packed. */
+/* Updates the node's bandwidth statistics. `peak` is 0 if the link was not measured because all memory was
+ * compressed. */
 static void learn_line(struct pace *n, uint64_t kib, uint64_t peak, uint64_t rate, unsigned others)
 {
     n->unseen = peak != 0 ? 0 : n->unseen + 1;
@@ -113,15 +116,15 @@ void pace_migrated(struct pace *n, struct vm_pace *vm, const char *said, uint32_
     if (kib == 0 || rate == 0) {
         return;
     }
-    if (packed) { /* as much as the line would have carried in that time */
+    if (packed) { /* compressed: count what the link could have carried in that time */
         line = n->line_kib_s != 0 ? n->line_kib_s : peak * (others + 1);
         kib = line != 0 ? sent_ms * line / (others + 1) / 1000 : kib;
         rate = line / (others + 1);
     }
-    kib -= again < kib / 2 ? again : kib / 2; /* so much memory there is; the rest was sent again */
+    kib -= again < kib / 2 ? again : kib / 2; /* subtract resent pages, to get the memory size */
     learn(&vm->kib, kib);
     vm->dirty_kib_s =
-        (uint32_t)(dirty < UINT32_MAX ? dirty : UINT32_MAX); /* of this guest the newest counts */
+        (uint32_t)(dirty < UINT32_MAX ? dirty : UINT32_MAX); /* the latest value, not an average */
     learn(&n->kib, kib);
     learn(&n->dirty_kib_s, dirty);
     learn(&n->begin_ms, took_ms > sent_ms ? took_ms - sent_ms : 1);

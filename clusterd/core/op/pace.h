@@ -1,7 +1,9 @@
 /*
- * pace.h - what moves have shown of how fast nodes and VMs move: small figures, for forecasts. Moving
- * averages, so that one odd move does not count for much; a line that has become another one is as it was
- * last.
+ * pace.h - speed statistics of nodes and VMs, learned from past migrations and used for forecasts.
+ *
+ * Most figures are moving averages, so that one outlier has little effect. A measured bandwidth that is
+ * less than half or more than twice the average replaces it, because the network link has probably
+ * changed.
  */
 #ifndef CLUSTERD_CORE_PACE_H
 #define CLUSTERD_CORE_PACE_H
@@ -11,53 +13,55 @@
 
 #include "core/op/forecast.h"
 
-/* Of a node that VMs have left. 0: not measured. Level 6. */
+/* Statistics of the migrations that left a node. 0 means not measured. Feature level 6. */
 struct pace {
-    uint32_t line_kib_s;  /* what its live migrations send together */
-    uint32_t one_kib_s;   /* … and one that was alone */
-    uint32_t begin_ms;    /* what one takes besides sending */
-    uint32_t kib;         /* what one has sent … */
-    uint32_t dirty_kib_s; /* … and its guest wrote to meanwhile */
+    uint32_t line_kib_s;  /* total bandwidth of simultaneous live migrations */
+    uint32_t one_kib_s;   /* bandwidth of a live migration that ran alone */
+    uint32_t begin_ms;    /* overhead of a live migration, beyond the transfer */
+    uint32_t kib;         /* memory sent per migration */
+    uint32_t dirty_kib_s; /* dirty page rate of the migrated VMs */
     uint32_t save_kib_s, restore_kib_s;
-    uint32_t peak_kib_s; /* what the line has carried at most in a migration … */
-    uint32_t unseen;     /* … and how many have not shown it since, for their memory was packed */
-    uint32_t fence_ms;   /* from the node's own loss until it was fenced; level 7 */
+    uint32_t peak_kib_s; /* peak bandwidth of the link */
+    uint32_t unseen;     /* consecutive migrations that showed no peak, because of compression */
+    uint32_t fence_ms;   /* time from this node's loss until it was fenced; level 7 */
 };
 
-/* Of a VM, from its own last moves; the same. */
+/* Statistics of a VM's own migrations and starts. 0 means not measured. */
 struct vm_pace {
     uint32_t kib, dirty_kib_s;
-    uint32_t still_ms; /* live */
-    uint32_t start_ms; /* a cold start, until QEMU runs; level 7 */
+    uint32_t still_ms; /* downtime of a live migration */
+    uint32_t start_ms; /* duration of a cold start, until QEMU runs; level 7 */
 };
 
-/* What is not measured. */
-#define GUESS_KIB_S      (110 * 1024) /* a line of 1 Gbit/s */
+/* Defaults for figures that have not been measured. */
+#define GUESS_KIB_S      (110 * 1024) /* a 1 Gbit/s link */
 #define GUESS_BEGIN_MS   1000
-#define GUESS_STILL_MS   300 /* QEMU's own limit */
+#define GUESS_STILL_MS   300 /* QEMU's default downtime limit */
 #define GUESS_DISK_KIB_S (200 * 1024)
-#define GUESS_STOP_MS    60000 /* a guest shuts down, and boots elsewhere */
+#define GUESS_STOP_MS    60000 /* for a guest to shut down and boot elsewhere */
 
 /*
- * One live migration has ended well: said is what its agent has printed ("total_ms=… bytes=… rate_mib_s=…
- * dirty_mib_s=… downtime_ms=…"; what is missing there counts for nothing), after took_ms in all, beside so
- * many others from that node. level: the cluster's feature level.
+ * Records a successful live migration. `said` is the agent's statistics ("total_ms=… bytes=… rate_mib_s=…
+ * dirty_mib_s=… downtime_ms=…"); figures may be missing. took_ms is the job's duration, `others` the
+ * number of simultaneous migrations from the node, and `level` the cluster's feature level.
  */
 void pace_migrated(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms, unsigned others,
                    unsigned level);
-/* One was given up after it had sent for a while: said is "bytes=… rate_mib_s=… …". */
+/* Records the bandwidth of an aborted live migration. `said` is "bytes=… rate_mib_s=… …". */
 void pace_tried(struct pace *n, const char *said, unsigned others, unsigned level);
-/* Its memory was saved ("bytes=… save_ms=… fsync_ms=… checksum_ms=…"), or restored ("checksum_ms=…
- * restore_ms=…"), which are as many bytes. */
+/* These record a save ("bytes=… save_ms=… fsync_ms=… checksum_ms=…") and a restore ("checksum_ms=…
+ * restore_ms=…"). A restore's size is taken from the VM's statistics. */
 void pace_saved(struct pace *n, struct vm_pace *vm, const char *said, unsigned level);
 void pace_restored(struct pace *n, const struct vm_pace *vm, const char *said);
-/* The number behind "KEY=" in such a text; 0: there is none. */
+/* Returns the number after "KEY=" in an agent's statistics, or 0 if the key is missing. */
 uint64_t pace_figure(const char *said, const char *key);
-/* *l: what is known of the line, else what is guessed. */
+/* Sets the bandwidths in *l to the measured values, or to the default. */
 void pace_line(const struct pace *n, struct exit_line *l);
-/* KiB/s that migrations may count on; 0: not measured, or so long ago that the next one should do it anew. */
+/* Returns the link's peak bandwidth in KiB/s. Returns 0 if it is unknown, or so old that the next
+ * migration should measure it again. */
 uint32_t pace_known_line(const struct pace *n);
-/* How many moves at once end soonest from, or to, a node with these figures; 2 where there are none. */
+/* Returns the best number of simultaneous migrations for a node with these statistics, or 2 if there are
+ * none. */
 uint32_t pace_lanes(const struct pace *n);
 
 #endif

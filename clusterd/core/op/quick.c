@@ -1,4 +1,7 @@
-/* quick.c - a VM moves by way of the storage: saved here, restored there (C6). migrate.c begins it. */
+/*
+ * quick.c - quick migration: saves a VM's memory on the source node, and restores it on the target (C6).
+ * migrate.c begins the operation.
+ */
 #include "core/exclusive/exclusive_move.h"
 #include "core/guest/guest.h"
 #include "core/op/op.h"
@@ -16,26 +19,27 @@ static int check(struct apply *a, const struct vm *vm)
                         a->s->node[(uint32_t)__builtin_ctzll(vm->unseen) + 1].name, vm->name);
 }
 
-/* Older nodes know nothing of the target's claim. */
+/* Whether warm saves are disabled. They need QUICK_WARM_LEVEL, because older nodes ignore the target's
+ * claim. */
 static bool is_cold(const struct state *s)
 {
     return s->opt.quick_method == QUICK_COLD || s->level < QUICK_WARM_LEVEL;
 }
 
-/* quick_method=auto: two nodes of which one reads at once what the other writes have proven it with image
- * locks (C5). */
+/* Whether the target might read stale data. With quick_method=auto, a passed image lock test between the
+ * two nodes is the evidence that one sees the other's writes immediately (C5). */
 static bool may_be_late(const struct state *s, const struct vm *vm, uint32_t to)
 {
     return s->opt.quick_method != QUICK_WARM && !vm_locks_proven(s, vm, vm->claim[0].node, to);
 }
 
-/* Why the guest has to stand still while its memory is written; NULL: most of it can go before that. */
+/* Returns why the VM must be paused for the whole save, or NULL if a warm save is possible. */
 static const char *why_cold(const struct decide *d, const struct vm *vm, uint32_t to)
 {
     return is_cold(d->s)                     ? "quick_method=cold"
            : vm_exclusive(d->s, vm) != NULL  ? "only one node at a time can mount the VM's volume"
            : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
-           : vm_stuck_live(vm) != NULL       ? vm_stuck_live(vm) /* C4: its last writes come late */
+           : vm_stuck_live(vm) != NULL       ? vm_stuck_live(vm) /* its cached writes arrive late (C4) */
            : vm_device(d->s, vm) != NULL     ? "the VM has a block device or network disk"
            : may_be_late(d->s, vm, to) ? "disk image locks are not known to work between the two nodes, so "
                                          "the target node might read outdated disk data"
@@ -54,7 +58,8 @@ bool quick_runs_on(const struct decide *d, const struct vm *vm)
     return false;
 }
 
-/* C1: with a claim of the target's, which reads the memory while it is written. */
+/* Schedules the save. For a warm save, the target gets a claim and reads the memory while it is written
+ * (C1). */
 static void save(struct decide *d, const struct vm *vm, uint32_t to, const char *why)
 {
     const char *cold = why_cold(d, vm, to);
@@ -92,7 +97,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
                                   "restore it on the target node, which may have all of its memory (S7)");
         if (e != NULL) {
             e->flags = EVF_WARM;
-            d->starts[c->node]++; /* it never waits for starts_per_node, but later starts wait for it */
+            d->starts[c->node]++; /* exempt from starts_per_node, but counted for later starts */
         }
         return;
     }
@@ -105,7 +110,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
         bring_up(d, vm, o);
         return;
     }
-    if (o->to == o->from) { /* no other node could take it once it was saved */
+    if (o->to == o->from) { /* no other node could restore the VM */
         decide_op_failed(d, o, "the VM was restored on its source node");
         return;
     }

@@ -1,4 +1,7 @@
-/* reset.c - a running VM is reset, as by its button: by an operator, or since its guest hangs. */
+/*
+ * reset.c - hard-resets a running VM, on an operator's command or because its guest is hung or fails its
+ * application check.
+ */
 #include "core/op/op.h"
 
 static int begin(struct apply *a)
@@ -21,7 +24,7 @@ static int begin(struct apply *a)
     return 0;
 }
 
-/* Whether its guest hung before says nothing now; that its agent answers is soon said anew. */
+/* Clears the guest's status after a reset. The node reports it again when the guest agent responds. */
 static void ended(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);

@@ -1,19 +1,21 @@
 /*
- * restart.c - a VM whose memory cannot leave its host is shut down, and started on another node (REQ-Q3).
- * migrate.c begins the operation.
+ * restart.c - migration by restart: shuts down a VM that can be neither live-migrated nor saved, and
+ * starts it on another node (REQ-Q3). migrate.c begins the operation.
  */
 #include "common/ipc.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
 
-/* L1: the VM is shut down only if nothing is known that prevents its start. */
+/* Whether the VM may exist on another node, host or site. It could then not be started again, so it is not
+ * shut down (L1). */
 static bool may_be_elsewhere(const struct vm *vm)
 {
     return vm->unseen != 0 || vm->abroad != ABROAD_NO || vm_may_be_at_site(vm);
 }
 
-/* Runs after all other checks, so the operator is asked only about a restart that can happen. */
+/* Requires --restart. This runs after all other checks, so the operator is asked to confirm only a restart
+ * that can happen. */
 static int check(struct apply *a, const struct vm *vm)
 {
     const struct node *to = state_node(a->s, a->e->to);
@@ -52,7 +54,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     if (vm->wanted != WANT_RUNNING) {
         decide_op_failed(d, o, "the VM's desired state is no longer 'running'");
     } else if (vm->claims == 0 || c->node != o->from || (came_back && c->obs != OBS_RUNNING)) {
-        bring_up(d, vm, o); /* S1: only once the source's claim is gone */
+        bring_up(d, vm, o); /* starts only once the source's claim is gone (S1) */
     } else if (came_back) {
         text_format(why, sizeof why, "the VM was shut down, and started again on its source node: %.300s",
                     o->error[0] != '\0' ? o->error : "no other node could take it");

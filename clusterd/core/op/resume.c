@@ -1,4 +1,7 @@
-/* resume.c - a drained node takes VMs again, and those that left it go home: failback (REQ-F5). */
+/*
+ * resume.c - `node resume`: lets a drained node accept VMs again, and optionally fails its VMs back
+ * (REQ-F5).
+ */
 #include "core/exclusive/exclusive.h"
 #include "core/node/losses.h"
 #include "core/op/op.h"
@@ -7,9 +10,9 @@
 
 #include <string.h>
 
-/* ---- it begins and ends ---- */
+/* ---- beginning and finishing the operation ---- */
 
-/* A drain took VMs from there that have not been home since. */
+/* Whether any VM that a drain moved off the node has not failed back yet. */
 static bool has_vms_away(const struct state *s, const struct node *n)
 {
     for (unsigned i = 0; i < s->vms; i++) {
@@ -20,7 +23,7 @@ static bool has_vms_away(const struct state *s, const struct node *n)
     return false;
 }
 
-/* failback=later: it waits for hours that somebody has set. */
+/* Rejects `--failback later` unless the feature level allows it and quiet_hours is set. */
 static int check_later(struct apply *a)
 {
     if (a->s->level < 6) {
@@ -55,7 +58,7 @@ static int begin(struct apply *a)
     if (n == NULL || rolling_check_free(a, n) != 0) {
         return a->out->rc;
     }
-    if (n->sleep.state != SLEEP_AWAKE) { /* N7: its host may be about to power off */
+    if (n->sleep.state != SLEEP_AWAKE) { /* the host may be about to power off (N7) */
         (void)reject(a, RC_REFUSED, "node '%s' was put to sleep to save power", n->name);
         advise(a, "wake it: clusterctl node wake %s", n->name);
         return RC_REFUSED;
@@ -67,8 +70,8 @@ static int begin(struct apply *a)
         losses_forget(n);
         return 0;
     }
-    if (n->mode == MODE_ACTIVE &&
-        ((!now && !later) || n->op != 0 || !has_vms_away(a->s, n))) { /* it has booted (until_boot) */
+    /* A reboot ends an until-boot drain, but failback is still allowed. */
+    if (n->mode == MODE_ACTIVE && ((!now && !later) || n->op != 0 || !has_vms_away(a->s, n))) {
         return reject(a, RC_REFUSED, "node '%s' is already active", n->name);
     }
     if (node_is_leaving(a->s, n)) {
@@ -100,12 +103,12 @@ static int begin(struct apply *a)
     n->op = o ? o->id : 0;
     n->home_later = later;
     a->s->rolling.failed_ms =
-        n->update.held ? 0 : a->s->rolling.failed_ms; /* the operator has dealt with it */
+        n->update.held ? 0 : a->s->rolling.failed_ms; /* the operator has dealt with the failed update */
     resume_node(a, n, now || later);
     return 0;
 }
 
-/* The quiet hours have begun, and VMs wait for them to go home. */
+/* Begins a postponed failback, because the quiet hours have begun. */
 static int decided(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
@@ -124,7 +127,8 @@ static int decided(struct apply *a)
     return 0;
 }
 
-/* What has not come home stays where it is; where its host goes down meanwhile, it still belongs there. */
+/* Drops the failback of the VMs that have not returned. If the cluster itself cancelled the operation, as
+ * when the host shuts down, they can still fail back later. */
 static void ended(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
@@ -139,11 +143,11 @@ static void ended(struct apply *a, const struct op *o)
     }
 }
 
-/* ---- one VM ---- */
+/* ---- failback of one VM ---- */
 
 bool stays_from_home(const struct decide *d, const struct vm *vm)
 {
-    /* D5: its volume, which one node mounts, stays where the VMs are that use it. */
+    /* A VM on an exclusive volume stays with the volume and its other VMs (D5). */
     return vm->claims != 0 && (vm_own_way(d, vm) == OP_NONE || vm_exclusive(d->s, vm) != NULL ||
                                (vm->home != 0 && (optimize_no_worse(d, vm) & NODE_BIT(vm->home)) == 0));
 }
@@ -177,16 +181,14 @@ void go_home(struct decide *d, const struct vm *vm, const struct op *resume)
         vm->claim[0].node, resume->node, "failback to the VM's original node");
 }
 
-/* It may not go home, or only when it runs, and nothing can start it now: a failback does not wait for it
- * (L2).
- */
+/* Whether the VM cannot fail back now, so that the operation must not wait for it (L2). */
 static bool home_blocked(const struct decide *d, const struct vm *vm)
 {
     return half_stays(vm) || (vm->op == 0 && (vm_unheard(d, vm) != 0 || stays_from_home(d, vm))) ||
            (vm_comes_back(vm) && starts_nowhere(d, vm));
 }
 
-/* ---- all ---- */
+/* ---- failback of all VMs ---- */
 
 void failback_decide(struct decide *d, const struct node *n)
 {

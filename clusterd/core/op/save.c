@@ -1,5 +1,7 @@
-/* save.c - a running VM is to go on later from where it is: its memory is saved, and it ends. stop.c begins
- * it. */
+/*
+ * save.c - `vm stop --save`: saves a running VM's memory and stops the VM, so that it can resume later.
+ * stop.c begins the operation.
+ */
 #include "core/guest/guest.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
@@ -13,7 +15,7 @@ static int check(struct apply *a, const struct vm *vm)
     return check_savable(a, vm) != 0 ? a->out->rc : member_check_pause(a, vm, "saved");
 }
 
-/* It was not saved, so it goes on. */
+/* The save failed or was cancelled, so a VM that still exists should keep running. */
 static void undone(struct vm *vm, bool cancelled)
 {
     (void)cancelled;
@@ -22,7 +24,7 @@ static void undone(struct vm *vm, bool cancelled)
     }
 }
 
-/* QEMU itself pauses the guest in such a migration, so a pause by a libvirt client is an operator's. */
+/* In such a migration QEMU pauses the guest itself, so a pause through libvirt must be an operator's. */
 void save_note_suspended(const struct apply *a, struct vm *vm, enum obs_state seen)
 {
     if (a->s->level >= REPLICA_LIVE_LEVEL && vm_goes_live(a->s, vm) && seen == OBS_PAUSED &&
@@ -46,7 +48,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
             return;
         }
         decide_op_failed(d, o, "");
-    } else if (!vm_savable(d->s, vm)) { /* L2: that became known since the operation began */
+    } else if (!vm_savable(d->s, vm)) { /* discovered after the operation began (L2) */
         char why[TEXT_SIZE];
 
         text_format(why, sizeof why, "the VM cannot be saved%s%s", vm->fixed[0] != '\0' ? ": " : "",

@@ -1,7 +1,7 @@
-/* schedule.c - an operation stays queued until a time that the operator has set (REQ-F12). */
+/* schedule.c - keeps an operation queued until a time that the operator has set (REQ-F12). */
 #include "core/op/op.h"
 
-#define WAIT_MAX_MS (6 * 3600000) /* timers do not follow the wall clock, so it is read again after this */
+#define WAIT_MAX_MS (6 * 3600000) /* timers ignore wall clock changes, so recheck the clock this often */
 #define LATE_MAX_MS 3600000
 
 bool schedule_op(struct apply *a, struct op *o)

@@ -1,22 +1,20 @@
 /*
- * sleep.c - a node is powered off to save power, and woken again (N7). power.c decides when.
+ * sleep.c - powers a node off to save energy, and wakes it again (N7). load/power.c decides when.
  *
- *   SLEEP_AWAKE -> SLEEP_EMPTYING   a drain with EVF_SLEEP begins
- *               -> SLEEP_OFF        the drained node gets the job to shut its host down, and leaves cleanly
- * (N2)
- *               -> SLEEP_WAKING     the operation OP_WAKE powers the host on until the node joins
- *               -> SLEEP_AWAKE
+ * The node's state (enum node_sleep) passes through these steps:
+ * - SLEEP_EMPTYING: a drain with EVF_SLEEP has begun.
+ * - SLEEP_OFF: the drained node has got the job to shut its host down, and leaves cleanly (N2).
+ * - SLEEP_WAKING: an OP_WAKE operation powers the host on until the node joins.
+ * - SLEEP_AWAKE: the node is back.
  */
 #include "core/load/load.h"
 #include "core/op/op.h"
 
 #include <string.h>
 
-#define WAKE_PAUSE_MS                                                                                        \
-    15000              /* powering on has no effect while the host still shuts down, so it is repeated       \
-                        */
-#define WAKE_PAUSED 1u /* in op->phase: that pause is running */
-#define WAKE_SENT   2u /* a fence device or a packet has powered the host on */
+#define WAKE_PAUSE_MS 15000 /* retry interval; powering on has no effect during a shutdown */
+#define WAKE_PAUSED   1u    /* in op->phase: waiting for WAKE_PAUSE_MS */
+#define WAKE_SENT     2u    /* in op->phase: a power-on job has succeeded */
 
 bool sleep_can_wake(const struct state *s, const struct node *n)
 {
@@ -118,7 +116,7 @@ int sleep_begin(struct apply *a)
 
 void sleep_drain_ended(struct apply *a, struct node *n, const struct op *drain)
 {
-    for (unsigned i = 0; i < a->s->vms; i++) { /* nothing fails back */
+    for (unsigned i = 0; i < a->s->vms; i++) { /* no VM fails back after power saving */
         a->s->vm[i]->home = a->s->vm[i]->home == n->id ? 0 : a->s->vm[i]->home;
     }
     if (drain->state != OPS_DONE) {
@@ -161,7 +159,8 @@ int sleep_apply_job(struct apply *a, enum job_kind kind)
     struct node *n = state_node(a->s, kind == JOB_POWER_OFF ? a->e->node : a->e->to);
     struct op *o = state_op(a->s, a->e->id);
 
-    if (n == NULL || (kind == JOB_POWER_OFF && !may_power_off(a->s, n))) { /* N7 */
+    /* The node may have become necessary since the job was decided (N7). */
+    if (n == NULL || (kind == JOB_POWER_OFF && !may_power_off(a->s, n))) {
         return reject(a, RC_REFUSED,
                       "the node is not powered off, because it is in use or needed for quorum (N7)");
     }
@@ -181,7 +180,7 @@ void sleep_job_ended(struct apply *a, const struct job *j, const char *failure)
     struct op *o = state_op(a->s, j->op);
     struct node *n = state_node(a->s, j->node);
 
-    /* N7: the shutdown may have begun despite a failure, so the node stays drained until it is woken. */
+    /* The shutdown may have begun despite a failure, so the node stays drained until it is woken (N7). */
     if (j->kind == JOB_POWER_OFF && failure != NULL && n != NULL) {
         n->sleep.verified = false;
         text_format(n->error, sizeof n->error, "cannot shut the host down to save power: %.300s", failure);
@@ -227,16 +226,17 @@ void sleep_node_up(struct apply *a, struct node *n, bool new_boot)
 {
     const struct op *o = state_op(a->s, n->op);
 
-    /* N7: without a new boot, only clusterd has restarted, and the host may still be shutting down. */
+    /* Without a new boot ID, only clusterd has restarted, and the host may still be shutting down (N7). */
     if (n->sleep.state == SLEEP_AWAKE || !new_boot) {
         return;
     }
     n->sleep.verified = n->sleep.verified || (o != NULL && o->kind == OP_WAKE && (o->phase & WAKE_SENT) != 0);
     op_end_of_node(a, n->id, OP_WAKE, OPS_DONE, NULL);
-    become(a, n, SLEEP_AWAKE); /* until_boot makes it active */
+    become(a, n, SLEEP_AWAKE); /* the reboot ends its until_boot drain */
 }
 
-/* A host that is still running after all attempts has evidently not shut down. */
+/* Handles a wake-up that failed or was cancelled. A host that is still running after all attempts never
+ * shut down, and returns to service. */
 static void ended(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
@@ -279,7 +279,8 @@ int deadline_wake(struct apply *a)
     return 0;
 }
 
-/* A host with two power supplies needs each of its devices, so the attempts take them in turn. */
+/* Schedules a power-on job. The attempts cycle through the fence devices, because a host with two power
+ * supplies needs each of them. */
 static void power_on(struct decide *d, const struct op *o, const struct node *n)
 {
     bool by_lan = n->sleep.mac[0] != '\0';

@@ -1,5 +1,7 @@
-/* slots.c - how many moves at once a node bears (REQ-L5). What leaves it and what comes are counted apart: a
- * line carries both at the same time. */
+/*
+ * slots.c - limits the number of simultaneous migrations of a node (REQ-L5). Outgoing and incoming
+ * migrations are counted separately, because network links are full duplex.
+ */
 #include "core/op/op.h"
 
 uint32_t moves_at_once(const struct state *s, uint32_t node)

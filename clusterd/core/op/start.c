@@ -1,4 +1,4 @@
-/* start.c - a VM is to run, cold or from its saved state. */
+/* start.c - `vm start`: boots a VM, or restores its saved state. */
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
 #include "core/op/op.h"
@@ -27,7 +27,8 @@ int vm_start(struct apply *a, struct vm *vm, uint32_t to)
     return 0;
 }
 
-/* D1: where its path leads to several disks, the one on the node that an operator names is meant. */
+/* Checks the node that the operator named. If a disk path refers to different devices on different nodes,
+ * naming a node selects that node's device (D1). */
 static int check_wish(struct apply *a, struct vm *vm, uint32_t to)
 {
     uint64_t ran = vm->files_ran;

@@ -1,9 +1,9 @@
-/* stop.c - a VM is to end, or, with --save, to go on later from where it is (save.c). */
+/* stop.c - `vm stop`: shuts a VM down. With --save, it begins a save operation instead (save.c). */
 #include "core/vm/images.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 
-/* S7: its saved state is consumed, and the memory that came of it stands paused. */
+/* Whether the VM was restored but is still paused. Its saved state is already marked as used (S7). */
 static bool has_yet_to_run(const struct vm *vm)
 {
     return vm->saved.tag != 0 && vm->saved.consumed && vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED;
@@ -25,13 +25,15 @@ static int check(struct apply *a, const struct vm *vm)
     return 0;
 }
 
-/* It is being started, and that ends first: then it is known what there is to stop (C1). */
+/* Whether this stop cancels a running start. The start's job finishes first, so that it is known what to
+ * stop (C1). */
 static bool ends_a_start(const struct apply *a, const struct vm *vm, const struct op *o)
 {
     return a->s->level >= 3 && o->kind == OP_START && vm->job != 0 && (a->e->flags & EVF_SAVE) == 0;
 }
 
-/* Its disks are being copied, which may take hours: that ends first, and then the VM. */
+/* Whether this stop cancels a storage migration, which could take hours. The copy is aborted first, and
+ * then the VM stops. */
 static bool ends_a_copy(const struct apply *a, const struct vm *vm, const struct op *o)
 {
     const struct job *j = state_job(a->s, vm->job);
@@ -53,10 +55,10 @@ static int begin(struct apply *a)
     }
     usable = vm_is_saved(vm);
     old = state_op(a->s, vm->op);
-    /* It waits for its turn in a drain or failback, which would begin it anew: nobody could stop the VM
-     * before. */
+    /* A migration that is queued in a drain or failback gives way. Cancelling it manually would not help,
+     * because its parent would begin it again. */
     turn = old != NULL && old->parent != 0 && vm_move_waits(a->s, vm) != 0;
-    /* A VM that is still to be started, or waits for a place, can be stopped at once. */
+    /* A VM that is only waiting to start can be stopped immediately. */
     if (old != NULL && !ends_a_start(a, vm, old) && !ends_a_copy(a, vm, old) &&
         (vm->job != 0 || (old->kind != OP_START && !turn)) && vm_not_busy(a, vm) != 0) {
         return a->out->rc;
@@ -85,8 +87,7 @@ static int begin(struct apply *a)
         text_copy(vm->stop.by, sizeof vm->stop.by, a->e->by);
         vm->stop.time_ms = a->e->time_ms;
     }
-    /* One that is saved, and cannot be restored, stays saved: only an explicit word discards the state (S7).
-     */
+    /* A saved VM that could not be restored stays saved: only --force discards the saved state (S7). */
     vm->wanted = save || (usable && !force) ? WANT_SAVED : WANT_STOPPED;
     vm_begins_anew(vm);
     return 0;

@@ -1,6 +1,8 @@
 /*
- * storage.c - the disks of a VM move to other volumes (D2, D3): copied, then named by its definition, then
- * the old files are deleted. Where it is to go to another node as well, it moves live after that, as ever.
+ * storage.c - begins a storage migration, which moves a VM's disks to other volumes (D2, D3).
+ *
+ * The operation copies the disks, switches the VM's definition to the copies, and deletes the old files.
+ * If the VM must also change nodes, an ordinary live migration follows. storage_next.c decides the steps.
  */
 #include "common/units.h"
 #include "core/storage_move/copy.h"
@@ -15,8 +17,9 @@
 
 /* ---- the command ---- */
 
-/* The volume that the command has for this file; NULL: it stays. Of `volume=V disk=A disk=B volume=W …` each
- * disk goes to the volume before it, and all others to one that names none. */
+/* Returns the target volume that the command gives for this file, or NULL if the file stays. In `volume=V
+ * disk=A disk=B volume=W`, each listed disk goes to the preceding volume, and all other disks go to the
+ * volume that lists none. */
 static const char *wanted_volume(const struct event *e, const char *path)
 {
     const char *volume = NULL, *all = NULL;
@@ -37,7 +40,7 @@ static const char *wanted_volume(const struct event *e, const char *path)
     return named ? all : volume;
 }
 
-/* The existing disk that the pair after kv[i], a `volume`, names as the target; NULL: it names none. */
+/* Returns the existing disk that a `target` pair directly after the `volume` pair kv[i] names, or NULL. */
 static const char *named_target(const struct apply *a, unsigned i)
 {
     const struct event *e = a->e;
@@ -47,8 +50,8 @@ static const char *named_target(const struct apply *a, unsigned i)
                : NULL;
 }
 
-/* The existing disk that the command has for this file; NULL: none. A disk's backing files share its target.
- */
+/* Returns the existing disk that the command names as this file's target, or NULL. A disk's backing files
+ * share its target. */
 static const char *wanted_target(const struct apply *a, const char *path)
 {
     const char *target = NULL;
@@ -102,7 +105,8 @@ static int check_volume(struct apply *a, const struct vm *vm, const char *name, 
     return 0;
 }
 
-/* All that the command names is there, and has room: `bytes` says how much goes to the volume before it. */
+/* Checks that the volumes and disks in the command exist, and that each volume has enough free space. A
+ * `bytes` pair gives the amount of data for the preceding volume. */
 static int check_wishes(struct apply *a, const struct vm *vm)
 {
     const struct event *e = a->e;
@@ -129,7 +133,7 @@ static int check_wishes(struct apply *a, const struct vm *vm)
     return v != NULL ? 0 : reject(a, RC_USAGE, "no target volume is specified for the disks");
 }
 
-/* The VM is so that its disks can move. */
+/* Checks that the VM is in a state in which its disks can be moved. */
 static int check_vm(struct apply *a, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
@@ -182,7 +186,7 @@ static int check_vm(struct apply *a, const struct vm *vm)
     return 0;
 }
 
-/* D1: it is off, and some node has to know which disks its devices are. */
+/* Checks that at least one node has identified the VM's block devices, so that it can copy them (D1). */
 static int check_devices(struct apply *a, const struct vm *vm)
 {
     char why[TEXT_SIZE] = "";
@@ -223,9 +227,10 @@ static int check_move(struct apply *a, const struct vm *vm)
     return check_target(a, vm, a->e->to);
 }
 
-/* ---- what moves ---- */
+/* ---- choosing the files to move ---- */
 
-/* Where what belongs to it beside its disks is; its first disk says on which volume. */
+/* Writes the path of the VM's firmware directory, or "" if it has none. Returns the volume of
+ * the VM's first disk. */
 static const struct volume *find_folder(const struct state *s, const struct vm *vm, char folder[PATH_SIZE])
 {
     const struct volume *first = NULL;
@@ -265,7 +270,7 @@ static struct vm_copied *add(struct vm_copy *c, const char *from)
     return f;
 }
 
-/* What an earlier move has left, and is still to be deleted. */
+/* Adds the files that an earlier storage migration left to be deleted. */
 static void keep_waste(const struct state *s, const struct vm *vm, struct vm_copy *c)
 {
     struct buf b = BUF_INIT;
@@ -286,9 +291,10 @@ static void keep_waste(const struct state *s, const struct vm *vm, struct vm_cop
     buf_fini(&b);
 }
 
-/* What is, or becomes, no file gets the VM's name: the name of a device may say nothing, and be none for a
- * file. LVM has uses of its own for names that begin otherwise, such as "snapshot…". Where a disk cannot
- * be created with a tag, the UUID in its name shows whose it is (D3). */
+/* Names a copy whose source or target is not a file. The name derives from the VM's name, because a
+ * device's name may be meaningless or unsuitable for a file. The prefix "vm-" avoids names that LVM
+ * reserves, such as "snapshot…". If the disk cannot be tagged, the VM's UUID in the name identifies its
+ * owner (D3). */
 static bool name_disk(const struct vm *vm, const struct volume *to, const char *tag, char out[PATH_SIZE])
 {
     bool file = storage_can(to, STORAGE_FILES), uuid = !file && !storage_can(to, STORAGE_ACTIVATE);
@@ -298,7 +304,8 @@ static bool name_disk(const struct vm *vm, const struct volume *to, const char *
     return n > 0 && n < PATH_SIZE;
 }
 
-/* A name that no other file of the move gets, and no VM has. */
+/* Gives the copy a name that no VM and no other file of this migration uses. Returns false if the name is
+ * too long. */
 static bool name_copy(const struct state *s, const struct vm *vm, const struct vm_copy *c,
                       struct vm_copied *f, const struct volume *from, const struct volume *to)
 {
@@ -343,7 +350,7 @@ static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, con
     if (to == NULL || (from == to && target == NULL)) {
         return 0;
     }
-    if (vm_shares(vm, path)) { /* D2: the copy would miss the writes of the other VMs */
+    if (vm_shares(vm, path)) { /* the copy would miss the other VMs' writes (D2) */
         (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is shared, so it cannot be moved", path,
                      vm->name);
         advise(a,
@@ -358,7 +365,7 @@ static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, con
         return RC_REFUSED;
     }
     if (other != NULL) {
-        return 0; /* a template: it stays below the copy */
+        return 0; /* a shared template stays, as the copy's backing file */
     }
     f = add(c, path);
     if (f != NULL && target != NULL) {
@@ -369,14 +376,14 @@ static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, con
     return 0;
 }
 
-/* D4, C6: the folder of its firmware, and its saved state, go where its first disk goes. */
+/* Adds the VM's firmware directory and saved state, which follow its first disk (D4, C6). */
 static int add_others(struct apply *a, const struct vm *vm, struct vm_copy *c, const struct volume *to,
                       const char *folder)
 {
     const struct volume *from = vm_volume(a->s, vm->saved.path);
     struct vm_copied *f;
 
-    if (vm_is_saved(vm) && from != NULL) { /* it fits its disks, wherever it stands: so it is written anew */
+    if (vm_is_saved(vm) && from != NULL) { /* a saved state refers to the disks, so it is always rewritten */
         f = add(c, vm->saved.path);
         if (f == NULL || !name_copy(a->s, vm, c, f, from, to)) {
             return too_long(a, WORDING(a->s, "the VM's saved state", "its saved state"), to);
@@ -392,7 +399,7 @@ static int add_others(struct apply *a, const struct vm *vm, struct vm_copy *c, c
     return 0;
 }
 
-/* A device or a server's disk goes, or comes to be. */
+/* Whether the migration copies from or to a block device or network disk. */
 static bool moves_bare(const struct state *s, const struct vm_copy *c)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
@@ -415,7 +422,8 @@ static int refuse_saved(struct apply *a, const struct vm *vm)
     return RC_REFUSED;
 }
 
-/* D5: one node must have all the volumes, and a storage migration does not move a mount. */
+/* Rejects a copy between exclusive volumes on different nodes. One node must have all the volumes, and a
+ * storage migration does not move a mount (D5). */
 static int check_mounts(struct apply *a, const struct vm_copy *c)
 {
     const struct volume *first = NULL;
@@ -441,7 +449,8 @@ static int check_mounts(struct apply *a, const struct vm_copy *c)
     return 0;
 }
 
-/* D4: an earlier storage migration left the firmware directory behind, and it is not on that volume. */
+/* Whether an earlier storage migration left the firmware directory behind, on a volume other than `to`
+ * (D4). */
 static bool leaves_firmware(const struct state *s, const struct vm *vm, const char *folder,
                             const struct volume *to)
 {
@@ -543,8 +552,9 @@ static int begin(struct apply *a)
 }
 
 /*
- * A volume is being drained: the event has the pairs of the command. A refusal is stored in vm->error, so all
- * that begin_copy() can refuse here needs WORDING (A13). The event names no target node and no `bytes`.
+ * Begins a storage migration for a volume drain. The event has the same pairs as the command, but no
+ * target node and no `bytes`. A refusal is stored in vm->error, so every message that begin_copy() can
+ * produce here needs WORDING (A13).
  */
 static int decided(struct apply *a)
 {

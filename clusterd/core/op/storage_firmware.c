@@ -20,7 +20,7 @@ struct method {
     char why[TEXT_SIZE];
 };
 
-/* The VM's firmware directory, if it has yet to move. */
+/* Returns the entry for the VM's firmware directory if it still has to move, otherwise NULL. */
 static const struct vm_copied *pending(const struct state *s, const struct vm *vm)
 {
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
@@ -36,7 +36,7 @@ static const struct vm_copied *pending(const struct state *s, const struct vm *v
     return NULL;
 }
 
-/* Why the VM must keep its QEMU process; NULL: it need not. */
+/* Returns why the VM must keep its current QEMU process, or NULL. */
 static const char *why_pinned(const struct state *s, const struct vm *vm)
 {
     char why[TEXT_SIZE], hint[TEXT_SIZE];
@@ -50,7 +50,7 @@ static const char *why_pinned(const struct state *s, const struct vm *vm)
                                                               : NULL;
 }
 
-/* Why the VM cannot be live-migrated to any node; NULL: it can. */
+/* Returns why the VM cannot be live-migrated to any node, or NULL. */
 static const char *why_not_live(const struct decide *d, const struct vm *vm)
 {
     const char *pinned = why_pinned(d->s, vm);
@@ -69,8 +69,8 @@ static const char *why_not_live(const struct decide *d, const struct vm *vm)
                                                       : NULL;
 }
 
-/* L1: the VM is saved only if its node can restore it. An open CD-ROM image would be copied with the firmware
- * state, and the saved state would still name the old one. */
+/* Whether the VM can be saved and then restored on its own node (L1). An open CD-ROM image prevents this:
+ * it would be copied with the firmware state, but the saved state would still name the old file. */
 static bool can_save(const struct decide *d, const struct vm *vm, const struct vm_copied *f)
 {
     const struct place p = {.need_room = true};
@@ -87,7 +87,7 @@ static bool can_save(const struct decide *d, const struct vm *vm, const struct v
            copy_unverified_volume(d->s, vm, at) == NULL && place_fits(d, vm, at, &p, &soon, why);
 }
 
-/* The node for the live migration; 0: none, and why says so. */
+/* Returns the target node for the live migration, or 0 with the reason in `why`. */
 static uint32_t live_target(const struct decide *d, const struct vm *vm, bool *soon, char why[TEXT_SIZE])
 {
     struct place p = {.avoid = NODE_BIT(vm->claim[0].node), .need_room = true};
@@ -113,7 +113,7 @@ static uint32_t live_target(const struct decide *d, const struct vm *vm, bool *s
     return to;
 }
 
-/* --storage would move no disk that this operation leaves elsewhere. */
+/* Whether all of the VM's disks end up on that volume, so that a hint may suggest --storage. */
 static bool all_disks_go_to(const struct vm *vm, const struct volume *to)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
@@ -182,7 +182,7 @@ void storage_firmware_explain(const struct decide *d, const struct vm *vm, char 
 
 /* ---- the steps ---- */
 
-/* The operation as the code of a migration expects it: the cluster's own choice of a node, with a reason. */
+/* Returns a copy of the operation that the migration code treats as automatic, with this route and reason. */
 static struct op step_to(const struct op *o, uint32_t from, uint32_t to, const char *why)
 {
     struct op step = *o;
@@ -209,8 +209,8 @@ static bool can_copy(const struct decide *d, const struct vm *vm, uint32_t node)
            copy_unverified_volume(d->s, vm, node) == NULL && copy_finds_devices(d->s, vm, node);
 }
 
-/* The VM is paused meanwhile, so the copy waits for nothing. The restore uses the directory that the
- * definition names, whether or not the copy has succeeded. */
+/* The copy runs immediately or not at all, because the VM is paused meanwhile. The restore uses the
+ * directory that the definition names, whether or not the copy has succeeded. */
 bool storage_firmware_restores(struct decide *d, const struct vm *vm, const struct op *o)
 {
     struct op step;
@@ -235,7 +235,7 @@ static void begin(struct decide *d, const struct vm *vm, const struct op *o, con
     char why[TEXT_SIZE];
     struct method m;
 
-    if (busy != 0) { /* it may be deleting the same directory, left by an earlier migration */
+    if (busy != 0) { /* that agent may be deleting the same directory, left by an earlier migration */
         text_format(why, sizeof why,
                     FIRMWARE " cannot be moved while node '%s' may still be deleting the VM's old files (D3)",
                     decide_node_name(d, busy));
@@ -253,7 +253,7 @@ static void begin(struct decide *d, const struct vm *vm, const struct op *o, con
         (void)decide_emit_job(d, vm, JOB_SAVE, vm->claim[0].node, m.why);
     } else if (m.soon) {
         decide_note(d, "waiting for a node to which the VM can be live-migrated to move " FIRMWARE " (D4)");
-    } else { /* only a drain needs the old volume to be empty */
+    } else { /* this is a failure only for a drain, which must empty the old volume */
         decide_op_end(d, o, o->parent != 0 ? OPS_FAILED : OPS_DONE, m.why);
     }
 }
@@ -265,7 +265,8 @@ static const char *why_failed(const struct op *o)
                                  : "the step was interrupted";
 }
 
-/* True: the VM is migrating back, or waits for that. Otherwise why says what keeps it away. */
+/* Returns true if the VM is migrating back to its original node, or waiting to. Otherwise `why` says what
+ * prevents the return. */
 static bool returns(struct decide *d, const struct vm *vm, const struct op *o, char why[TEXT_SIZE])
 {
     const struct place p = {.need_room = true};
@@ -359,7 +360,7 @@ bool storage_firmware_job_begins(struct apply *a, struct vm *vm, struct op *o, e
     return (o->phase & (FIRMWARE_SENT | FIRMWARE_SAVED)) != 0;
 }
 
-/* A successful operation has no error, so the reason for an incomplete result is stored as its note. */
+/* A successful operation has no error text, so the reason for an incomplete result is stored in op->why. */
 void storage_firmware_op_ended(struct apply *a, const struct op *o)
 {
     const struct vm *vm = state_vm(a->s, o->subject);

@@ -1,8 +1,10 @@
 /*
- * storage_firmware.h - the last part of a running VM's storage migration: its UEFI variables and TPM state.
+ * storage_firmware.h - the last part of a running VM's storage migration: its UEFI variables and TPM
+ * state.
  *
- * QEMU cannot reopen them, so the VM needs a new QEMU process (D4). It gets one from a live migration to
- * another node and back. A save and restore pauses the VM for much longer, so the operator must ask for it.
+ * QEMU cannot reopen these files, so the VM needs a new QEMU process (D4). A live migration to another
+ * node and back provides one. A save and restore pauses the VM for much longer, so the operator must
+ * request it.
  */
 #ifndef CLUSTERD_CORE_OP_STORAGE_FIRMWARE_H
 #define CLUSTERD_CORE_OP_STORAGE_FIRMWARE_H
@@ -11,21 +13,23 @@
 
 #define STORAGE_FIRMWARE_LEVEL 7
 
-/* In op->phase of OP_STORAGE: the steps that have begun. Each is tried once (L2). */
+/* Bits in op->phase of OP_STORAGE for the steps that have begun. Each step is tried once (L2). */
 #define FIRMWARE_SENT     0x100u /* the live migration to another node */
 #define FIRMWARE_RETURNED 0x200u /* the live migration back */
 #define FIRMWARE_SAVED    0x400u
 #define FIRMWARE_COPIED   0x800u  /* the copy while the VM is saved */
 #define FIRMWARE_NOTED    0x1000u /* op->why is a note for the operator */
 
-/* The method that the operation would use now, and the reason. */
+/* Writes which method would move the firmware state now, and why. */
 void storage_firmware_explain(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE]);
-/* The next step while the VM has a saved state from this operation. False: it has none. */
+/* Decides the next step while the VM has a saved state from this operation. Returns false if it has none. */
 bool storage_firmware_restores(struct decide *d, const struct vm *vm, const struct op *o);
-/* The next step, or the operation's end, after the disks have moved. False: there is nothing to do. */
+/* After the disks have moved, decides the next firmware step or finishes the operation. Returns false if
+ * the firmware state needs no step. */
 bool storage_firmware_next(struct decide *d, const struct vm *vm, const struct op *o);
 
-/* Records a job of an OP_STORAGE. True: it is one of these steps, which leave op->to unchanged. */
+/* Records the start of a job of an OP_STORAGE. Returns true for a firmware step, which leaves op->to
+ * unchanged. */
 bool storage_firmware_job_begins(struct apply *a, struct vm *vm, struct op *o, enum job_kind kind);
 void storage_firmware_op_ended(struct apply *a, const struct op *o);
 

@@ -1,4 +1,4 @@
-/* storage_next.c - the next step of a VM whose disks move, and what a move has left (D2, D3, D4). */
+/* storage_next.c - decides the next step of a storage migration, and cleans up after one (D2, D3, D4). */
 #include "core/storage_move/copy.h"
 #include "core/exclusive/exclusive.h"
 #include "core/vm/images.h"
@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* A job that moves the VM's disks, on that node; with v: from or to that volume, wherever. */
+/* Whether a job on node `at` copies disks on `node` or, if v is set, from or to volume v on any node. */
 static bool counts(const struct state *s, uint64_t kind, const char *name, uint32_t at, uint32_t node,
                    const struct volume *v)
 {
@@ -17,7 +17,8 @@ static bool counts(const struct state *s, uint64_t kind, const char *name, uint3
     return vm != NULL && (v != NULL ? copy_is_on(vm->copy, v) : at == node);
 }
 
-/* Moves of disks in flight, those that this round has decided on included. */
+/* Counts the running disk copies on the node or, if v is set, on the volume. Includes this round's
+ * decisions. */
 static unsigned copies_at_work(const struct decide *d, uint32_t node, const struct volume *v)
 {
     unsigned n = 0;
@@ -56,7 +57,8 @@ static bool has_turn(struct decide *d, const struct vm *vm, uint32_t node)
     return true;
 }
 
-/* D6: no other VM's job changes a group that this one's would, in flight or decided on in this round. */
+/* Whether the VM's LVM volume groups are free: no running or newly decided job of another VM changes them
+ * (D6). */
 static bool has_groups(struct decide *d, const struct vm *vm)
 {
     char why[TEXT_SIZE];
@@ -77,14 +79,15 @@ static bool has_groups(struct decide *d, const struct vm *vm)
     return true;
 }
 
-/* A drained node comes last: a job there would keep it from leaving in order when it is rebooted (N2). */
+/* Ranks a node for a copy job; higher is better. A drained node comes last, because a job would keep it
+ * from leaving cleanly when it reboots (N2). */
 static unsigned rank(const struct decide *d, uint32_t node, uint32_t prefer)
 {
     return (d->s->node[node].mode != MODE_DRAINED ? 2 : 0) + (node == prefer ? 1 : 0);
 }
 
-/* A logical volume is active where its VM is. Deleting other disks need not wait until the nodes have
- * identified the VM's new devices. */
+/* A running VM's logical volumes are active only on its node, so the job must run there. Deleting other
+ * disks need not wait until the nodes have identified the VM's new devices. */
 uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes)
 {
     uint32_t prefer = vm->claims ? vm->claim[0].node : vm->owner, best = 0;
@@ -102,7 +105,8 @@ uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes)
     return best;
 }
 
-/* C1: the VM may already run on that node. L2: no operation waits for a node that cannot report. */
+/* Waits until the node reports whether it already runs the VM (C1). Fails the operation if the node cannot
+ * report (L2). */
 static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
 {
     char why[TEXT_SIZE];
@@ -116,7 +120,7 @@ static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
     decide_op_end(d, o, OPS_FAILED, why);
 }
 
-/* The node has verified the volume, or is about to. Otherwise why has the reason. */
+/* Whether the node has verified the volume, or will shortly. Otherwise `why` has the reason. */
 static bool gets_volume(const struct decide *d, const struct volume *v, uint32_t node, char why[TEXT_SIZE])
 {
     bool soon = false;
@@ -131,7 +135,8 @@ static bool gets_volume(const struct decide *d, const struct volume *v, uint32_t
     return soon && (v->held & v->wait) == 0 && d->s->node[node].mode == MODE_ACTIVE;
 }
 
-/* D9, L2: the VM runs on a node that may see a copy of the volume, or that has not mounted it. */
+/* Waits until the node has mounted and verified the volume (D9). Fails the operation if that will not
+ * happen soon (L2). */
 static void await_volume(struct decide *d, const struct op *o, const struct volume *v, uint32_t node)
 {
     char why[TEXT_SIZE];
@@ -143,7 +148,8 @@ static void await_volume(struct decide *d, const struct op *o, const struct volu
     }
 }
 
-/* The node will be able to copy the stopped VM without an operator's help. Otherwise why has the reason. */
+/* Whether the node will be able to copy the stopped VM without an operator's help. Otherwise `why` has the
+ * reason. */
 static bool can_copy_soon(const struct decide *d, const struct vm *vm, const struct node *n,
                           char why[TEXT_SIZE])
 {
@@ -166,7 +172,8 @@ static bool can_copy_soon(const struct decide *d, const struct vm *vm, const str
     return copy_finds_devices(d->s, vm, n->id) || !vm_host_lacks(d->s, vm, n->id, why);
 }
 
-/* L2: the copy waits only for a node that is starting up, or mounting or verifying a volume. */
+/* Waits for a node that is starting up, or mounting or verifying a volume. Fails the operation if there is
+ * none (L2). */
 static void await_node(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char text[TEXT_SIZE] = "no node can copy the VM's disks", why[TEXT_SIZE];
@@ -190,7 +197,8 @@ static void await_node(struct decide *d, const struct vm *vm, const struct op *o
     decide_op_end(d, o, OPS_FAILED, text);
 }
 
-/* D6, L2: an agent may still be changing one of the VM's volume groups, on a node that cannot report. */
+/* Whether an agent may still be changing one of the VM's volume groups on a node that cannot report (D6,
+ * L2). */
 static bool group_is_stuck(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
@@ -219,7 +227,8 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
     } else if (vm->claims == 0 && vm->wanted == WANT_RUNNING) {
         decide_op_failed(
             d, o, "the VM stopped while its disks were being copied; it will start from the old disks");
-    } else if (vm->copy->begun && (o->phase & STORAGE_MADE) == 0) { /* D3: a new copy needs new names */
+    } else if (vm->copy->begun && (o->phase & STORAGE_MADE) == 0) {
+        /* A retry would need new file names (D3). */
         decide_op_failed(d, o,
                          "the storage migration was interrupted, because contact with clusterd on the "
                          "copying node was lost; start the migration again");
@@ -247,7 +256,8 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
     }
 }
 
-/* Its disks have moved. */
+/* Decides the steps after the copy: deletes the old files, moves the firmware state, and moves the VM
+ * itself. */
 static void go_on(struct decide *d, const struct vm *vm, const struct op *o)
 {
     uint32_t at = vm->claims ? vm->claim[0].node : vm->owner;
@@ -284,10 +294,10 @@ void storage_next(struct decide *d, const struct vm *vm, const struct op *o)
     if (storage_firmware_restores(d, vm, o)) {
         return;
     }
-    if (vm->claims != 0 && vm_is_saved(vm)) { /* S7: only a start may use up the saved state */
+    if (vm->claims != 0 && vm_is_saved(vm)) { /* only a start may use up the saved state (S7) */
         decide_op_end(d, o, OPS_FAILED, "the VM is being restored; try again when it is running");
     } else if (vm->claims != 0 && vm->claim[0].obs == OBS_PAUSED && !vm->suspended) {
-        /* D2: its definition names the files that it has. */
+        /* The definition now names the files that the VM uses, so it may resume (D2). */
         if (o->tries >= DRAIN_TRIES) {
             decide_op_failed(d, o, "");
         } else {
@@ -303,7 +313,7 @@ void storage_next(struct decide *d, const struct vm *vm, const struct op *o)
     }
 }
 
-/* ---- without an operation ---- */
+/* ---- cleanup outside an operation ---- */
 
 bool storage_settles(struct decide *d, const struct vm *vm)
 {
@@ -327,7 +337,7 @@ bool storage_clears_up(struct decide *d, const struct vm *vm)
     bool starts = vm->wanted == WANT_RUNNING && vm_comes_back(vm) && (vm->unit == 0 || vm->plan != 0);
     bool as_wanted =
         vm->claims == 0 ? !starts : vm->claim[0].obs == OBS_RUNNING && vm->wanted == WANT_RUNNING;
-    bool stands = vm->wait || vm->suspended; /* nothing else is done for it now */
+    bool stands = vm->wait || vm->suspended; /* no other job is due for the VM now */
     bool later;
     uint32_t node;
 

@@ -1,7 +1,9 @@
 /*
- * together.c - VMs that rules keep together move as one (REQ-P3): each by a part of its own, live or quick,
- * and those that are off get another owner. The whole begins or is refused as one. When parts fail again and
- * again, those that have moved come back: so all are on one node in the end.
+ * together.c - migrates all VMs of a 'together' rule as one operation (REQ-P3).
+ *
+ * Each running VM gets its own live or quick migration, called a "part"; stopped VMs only get a new owner.
+ * The command is accepted or refused for the whole group. If parts fail repeatedly, the VMs that have
+ * moved migrate back, so that all end up on one node.
  *
  * VMs that share an exclusive volume move in the same way (EVF_VOLUME; exclusive_move.h).
  */
@@ -11,9 +13,10 @@
 
 #include <string.h>
 
-/* Tries to bring them together where they came from, after those of the operation's row. */
+/* Attempts to move the VMs back to the source, in addition to the attempts in the operation's row
+ * (kinds.h). */
 #define TRIES_BACK DRAIN_TRIES
-/* Its phase: the try that runs has failed, however many parts of it will. */
+/* In op->phase: the current attempt has failed. It counts once, however many of its parts fail. */
 #define TRY_FAILED 1u
 
 static uint32_t place_now(const struct vm *vm)
@@ -21,7 +24,7 @@ static uint32_t place_now(const struct vm *vm)
     return vm->claims != 0 ? vm->claim[0].node : vm->owner;
 }
 
-/* ---- what belongs to which ---- */
+/* ---- group membership ---- */
 
 static bool has(struct vm *const *group, unsigned n, const struct vm *vm)
 {
@@ -38,7 +41,7 @@ static bool takes_volume(const struct op *o)
     return (o->flags & EVF_VOLUME) != 0;
 }
 
-/* What messages call the VMs of the move. */
+/* Returns the name that messages use for the group of VMs. */
 static const char *group_name(const struct op *o)
 {
     return takes_volume(o) ? "exclusive volume's group" : "'together' group";
@@ -85,7 +88,7 @@ bool op_is_together(const struct state *s, const struct op *o)
 
 /* ---- the command ---- */
 
-/* The exclusive volume that has to move for the VM to move; NULL: none. A stopped VM moves none. */
+/* Returns an exclusive volume that must move for the VM to move, or NULL. A stopped VM moves no volume. */
 static const struct volume *volume_to_move(const struct state *s, struct vm *vm, uint32_t to)
 {
     struct vm *group[RULE_VMS_MAX];
@@ -113,14 +116,15 @@ bool together_moves(const struct state *s, struct vm *vm, uint32_t to)
     for (unsigned i = 1; i < n; i++) {
         uint32_t at = place_now(group[i]);
 
-        if (to != 0 ? at != to : at == place_now(vm)) { /* else it joins those that are there */
+        if (to != 0 ? at != to : at == place_now(vm)) { /* otherwise the VM just joins the others */
             return true;
         }
     }
     return false;
 }
 
-/* It is named in the same command as one of the others, or by somebody who wants the same. */
+/* Lets a command share the group's running operation if it asks for the same target, as when one command
+ * names several of the VMs. Otherwise rejects it. */
 static int joins(struct apply *a, const struct vm *vm, const struct op *o)
 {
     if (o->cancel || (a->e->to != 0 && a->e->to != o->to)) {
@@ -150,7 +154,7 @@ static int check_one(struct apply *a, struct vm *vm, uint32_t to)
     if (vm->claims != 0) {
         return check_target(a, vm, to);
     }
-    /* It is off: whether there is room is asked when it starts. */
+    /* A stopped VM's capacity is checked only when it starts. */
     if (check_takes_vms(a, to) == 0 && place_rules_bar(a->s, vm, to, false, why)) {
         (void)reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name,
                      a->s->node[to].name, why);
@@ -158,7 +162,8 @@ static int check_one(struct apply *a, struct vm *vm, uint32_t to)
     return a->out->rc != 0 ? a->out->rc : check_has_disks(a, vm, to);
 }
 
-/* While one is looked at, the others count as there: what fits alone may not fit together. */
+/* Checks each VM as if all others were already on the target, because VMs that fit alone may not fit
+ * together. *bad receives the VM that was rejected. */
 static int check_all(struct apply *a, struct vm **group, unsigned n, uint32_t to, const struct vm **bad)
 {
     const struct usage was = a->s->used;
@@ -227,7 +232,7 @@ int together_begin(struct apply *a, struct vm *vm)
     return 0;
 }
 
-/* No more tries to get there. */
+/* Uses up the attempts to reach the target, so that the VMs move back. */
 static void goes_back(struct op *o)
 {
     uint32_t tries = op_row(OP_TOGETHER)->tries;
@@ -246,7 +251,7 @@ void together_give_up(const struct state *s, const struct op *part)
     }
 }
 
-/* What has begun is called off, and what has moved already comes back. */
+/* Cancels the parts that are in progress. VMs that have already moved migrate back. */
 static int cancel(struct apply *a, struct op *o)
 {
     o->cancel = true;
@@ -261,7 +266,7 @@ static int cancel(struct apply *a, struct op *o)
     return 0;
 }
 
-/* ---- its parts, applied ---- */
+/* ---- applying the parts ---- */
 
 void together_part_begins(struct op *o, struct op *part)
 {
@@ -274,7 +279,8 @@ void together_part_begins(struct op *o, struct op *part)
     }
 }
 
-/* One of them is neither there nor on its way: something else was begun with it just before. */
+/* Whether a running VM of the group is neither on the target nor migrating there, because another
+ * operation took it first. */
 static bool one_stays(const struct state *s, const struct op *part)
 {
     struct vm *group[RULE_VMS_MAX];
@@ -308,7 +314,7 @@ void together_part_ends(struct apply *a, const struct op *part, enum op_state st
         text_format(o->error, sizeof o->error, "VM '%s': %.300s", part->subject, error != NULL ? error : "");
     }
     if (st == OPS_CANCELLED && part->cancel && !op_is_spent(o)) {
-        goes_back(o); /* an operator has called off that one: the others stay with it */
+        goes_back(o); /* an operator cancelled this part, so the whole group stays */
         for (unsigned i = 0; i < a->s->ops; i++) {
             if (a->s->op[i].parent == o->id && a->s->op[i].state == OPS_QUEUED) {
                 state_touch(a->s, state_vm(a->s, a->s->op[i].subject));
@@ -323,9 +329,9 @@ void together_part_ends(struct apply *a, const struct op *part, enum op_state st
     }
 }
 
-/* ---- decided ---- */
+/* ---- deciding the next step ---- */
 
-/* Something is done with it, or is about to be, for what there is of it is not clear. */
+/* Whether the VM has work in progress, or an unclear state that will be resolved first. */
 static bool is_busy(const struct decide *d, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
@@ -334,7 +340,7 @@ static bool is_busy(const struct decide *d, const struct vm *vm)
         return false;
     }
     if (vm->claims == 0 && vm->wanted == WANT_RUNNING && !starts_nowhere(d, vm)) {
-        return true; /* it comes up again first */
+        return true; /* it is restarted first */
     }
     return vm->op != 0 || vm->job != 0 || vm->claims > 1 || exclusive_must_follow(d, vm) ||
            (vm->claims == 1 && c->obs != OBS_RUNNING && c->obs != OBS_PAUSED);
@@ -349,7 +355,8 @@ static void count_there(struct decide *d, struct vm *vm, uint32_t node, bool the
     }
 }
 
-/* One that is off needs no room, but what it would start with. */
+/* Whether the node can take this VM. A stopped VM needs no capacity, but the node must be able to start
+ * it. */
 static bool one_fits(struct decide *d, const struct vm *vm, uint32_t node, bool *soon, char why[TEXT_SIZE])
 {
     const struct place p = {.need_room = vm->claims != 0};
@@ -360,7 +367,7 @@ static bool one_fits(struct decide *d, const struct vm *vm, uint32_t node, bool 
     return !place_rules_bar(d->s, vm, node, false, why) && place_fits(d, vm, node, &p, soon, why);
 }
 
-/* All at once. */
+/* Whether the node can take all VMs of the group together. */
 static bool all_fit(struct decide *d, const struct op *o, struct vm **group, unsigned n, uint32_t node,
                     bool *soon, char why[TEXT_SIZE])
 {
@@ -384,7 +391,7 @@ static bool all_fit(struct decide *d, const struct op *o, struct vm **group, uns
     return fit;
 }
 
-/* 0: none can take them; why says so. */
+/* Returns the best node for the whole group, or 0 with the reason in `why`. */
 static uint32_t choose(struct decide *d, const struct op *o, struct vm **group, unsigned n, bool *soon,
                        char why[TEXT_SIZE])
 {
@@ -395,7 +402,7 @@ static uint32_t choose(struct decide *d, const struct op *o, struct vm **group, 
 
     text_copy(why, TEXT_SIZE, "no other node is available");
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        bool is_open = (d->open & NODE_BIT(id)) != 0; /* why not there says more than that others are off */
+        bool is_open = (d->open & NODE_BIT(id)) != 0; /* an available node's obstacle is more informative */
 
         if (d->s->node[id].id == 0 || id == o->from) {
             continue;
@@ -437,8 +444,8 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct op *o
     (void)decide_emit_begin(d, vm, migrate_way(d->s, vm, o->mode, to), o->id, vm->claim[0].node, to, why);
 }
 
-/* What has become of them: all are where they were to go, or not. trouble: what has come in between, or NULL.
- */
+/* Finishes the operation. `apart` is a VM that is separated from its group, and `trouble` is an obstacle
+ * that arose meanwhile; each may be NULL. */
 static void end(struct decide *d, const struct op *o, const struct vm *apart, const char *trouble)
 {
     const char *error = o->cancel                                ? "cancelled by the operator"
@@ -461,7 +468,7 @@ static void end(struct decide *d, const struct op *o, const struct vm *apart, co
     decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, why);
 }
 
-/* Who can take none for longer than a moment, and why; NULL: it can. */
+/* Returns why the node cannot accept VMs for the time being, or NULL if it can. */
 static const char *is_closed(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
     const struct node *n = state_node(d->s, node);
@@ -477,7 +484,8 @@ static const char *is_closed(const struct decide *d, uint32_t node, char why[TEX
     return why;
 }
 
-/* L2: what there is of it is not known, and nothing waits for that; why. NULL: it can move. */
+/* Returns why the VM's state cannot be determined, or NULL. The operation does not wait for such a VM
+ * (L2). */
 static const char *is_stuck(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
     uint32_t mute = vm_unheard(d, vm);
@@ -496,7 +504,8 @@ static const char *is_stuck(const struct decide *d, const struct vm *vm, char wh
     return NULL;
 }
 
-/* One of them that is not on the node, and is stuck, or is not; NULL: there is none. */
+/* Returns a VM of the group that is not on the node, or NULL. `stuck` selects VMs with or without
+ * is_stuck(). */
 static const struct vm *apart_from(const struct decide *d, struct vm *const *group, unsigned n, uint32_t node,
                                    bool stuck, char why[TEXT_SIZE])
 {
@@ -508,7 +517,7 @@ static const struct vm *apart_from(const struct decide *d, struct vm *const *gro
     return NULL;
 }
 
-/* All that are not there and can move begin to. back: they go where they came from. */
+/* Begins a part for each VM that can move and is not on `to` yet. `back` means that `to` is the source. */
 static void go(struct decide *d, const struct op *o, struct vm *const *group, unsigned n, uint32_t to,
                bool back)
 {
@@ -517,7 +526,7 @@ static void go(struct decide *d, const struct op *o, struct vm *const *group, un
     for (unsigned i = 0; i < n; i++) {
         if (place_now(group[i]) != to && group[i]->claims != 0 && group[i]->wait &&
             is_stuck(d, group[i], why) == NULL) {
-            return; /* the pause after a failure */
+            return; /* wait for the retry delay */
         }
     }
     for (unsigned i = 0; i < n; i++) {
@@ -527,14 +536,15 @@ static void go(struct decide *d, const struct op *o, struct vm *const *group, un
     }
 }
 
-/* D13: the migration of a VM has ended, and its volume has not come. It can go neither on nor back. */
+/* Fails the operation if a VM is still on placeholders after its migration, because it can neither resume
+ * nor return (D13). Returns true if any VM is on placeholders. */
 static bool ends_on_placeholders(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
 {
     char why[TEXT_SIZE];
 
     for (unsigned i = 0; i < n; i++) {
         if (vm_is_on_placeholders(group[i]) && group[i]->op != 0) {
-            return true; /* its operation ends first, and gives the reason */
+            return true; /* wait for the VM's own operation, which gives the reason */
         }
         if (vm_is_on_placeholders(group[i])) {
             text_format(why, sizeof why, "VM '%s': %.310s", group[i]->name, group[i]->error);
@@ -545,7 +555,7 @@ static bool ends_on_placeholders(struct decide *d, const struct op *o, struct vm
     return false;
 }
 
-/* D13: all have reached the target, but one of them had to boot again. That is no successful migration. */
+/* Fails the operation, and returns true, if all VMs reached the target but one had to be rebooted (D13). */
 static bool ends_restarted(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
 {
     char why[TEXT_SIZE];
@@ -579,7 +589,7 @@ static void next(struct decide *d, const struct op *o)
 
     for (unsigned i = 0; i < n; i++) {
         if (is_busy(d, group[i])) {
-            return; /* those that have begun end first */
+            return; /* wait for the running parts */
         }
     }
     if (ends_on_placeholders(d, o, group, n)) {

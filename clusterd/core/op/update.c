@@ -1,5 +1,7 @@
-/* update.c - a running VM gets what its next definition changes, as far as it can have that while it runs.
- * definition.c begins it. */
+/*
+ * update.c - applies as much of a pending definition as possible to a running VM. vm/definition.c begins
+ * the operation.
+ */
 #include "core/op/op.h"
 
 static void next(struct decide *d, const struct vm *vm, const struct op *o)

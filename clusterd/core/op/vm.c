@@ -1,4 +1,4 @@
-/* vm.c - what an operator's commands about a VM check alike, and how they begin an operation of it. */
+/* vm.c - checks that several `vm` commands share, and helpers that begin an operation on a VM. */
 #include "core/exclusive/exclusive.h"
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
@@ -21,7 +21,7 @@ int vm_not_busy(struct apply *a, const struct vm *vm)
     const struct op *o = state_op(a->s, vm->op);
 
     if (o != NULL) {
-        /* A volume drain stores this text: volume_drain_refused(). */
+        /* This text needs WORDING, because volume_drain_refused() stores it in the state. */
         (void)reject(a, RC_REFUSED,
                      WORDING(a->s, "VM '%s' is busy with a '%s' operation (ID %llu)",
                              "VM '%s' is busy: %s since operation %llu"),
@@ -34,7 +34,8 @@ int vm_not_busy(struct apply *a, const struct vm *vm)
     return 0;
 }
 
-/* A13: an older node does not count what waits for its turn, and must come to the same answer. */
+/* Computes node usage as level 1 did, without queued operations. All versions must reach the same result
+ * (A13). */
 static void used_at_level_1(const struct state *s, struct usage *u)
 {
     *u = s->used;
@@ -76,7 +77,7 @@ int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node)
         return reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name,
                       a->s->node[node].name, why);
     }
-    if (vm_processor_lacks(a->s, vm, node, why)) { /* REQ-L9 */
+    if (vm_processor_lacks(a->s, vm, node, why)) { /* CPU compatibility (REQ-L9) */
         (void)reject(a, RC_REFUSED, "VM '%s' is not compatible with the CPU of node '%s': %s", vm->name,
                      a->s->node[node].name, why);
         advise(a,
@@ -95,7 +96,7 @@ int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node)
     return 0;
 }
 
-/* D5 */
+/* Only the node that has mounted an exclusive volume can run its VMs (D5). */
 int refuse_alone(struct apply *a, const struct vm *vm, const struct volume *v)
 {
     const char *on = v->online != 0 ? a->s->node[__builtin_ctzll(v->online) + 1].name : NULL;

@@ -1,4 +1,7 @@
-/* volume_drain.c - all disks on a volume move to another one, VM by VM; it takes no new ones meanwhile. */
+/*
+ * volume_drain.c - moves all disks of a volume to another volume, with one storage migration per VM. The
+ * volume accepts no new disks meanwhile.
+ */
 #include "core/storage_move/copy.h"
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
@@ -21,7 +24,7 @@ bool vm_is_on(const struct vm *vm, const struct volume *v)
            (vm->next != NULL && is_below(vm->next->disk, vm->next->disks, v));
 }
 
-/* ---- it begins and ends ---- */
+/* ---- beginning and finishing the operation ---- */
 
 static int check(struct apply *a, const struct volume *v, const struct volume *to)
 {
@@ -77,7 +80,7 @@ static int begin(struct apply *a)
     return 0;
 }
 
-/* What is copied now for it is no use any more. */
+/* Also cancels the drain's running storage migrations. */
 static int cancel(struct apply *a, struct op *o)
 {
     for (unsigned i = 0; i < a->s->ops; i++) {
@@ -100,9 +103,9 @@ static void ended(struct apply *a, const struct op *o)
     }
 }
 
-/* ---- the VMs, one after the other ---- */
+/* ---- moving each VM ---- */
 
-/* D4: the VM's disks have moved, and its open firmware files need a separate live migration. From
+/* Whether the VM's disks have moved, but its open firmware files need a separate live migration (D4). From
  * STORAGE_FIRMWARE_LEVEL on, the storage migration moves them itself. */
 static bool only_firmware(const struct state *s, const struct vm *vm, const struct volume *v)
 {
@@ -123,7 +126,7 @@ void volume_drain_part_ends(const struct state *s, struct vm *vm, const struct o
     bool goes_on = part->kind == OP_STORAGE && st == OPS_DONE && vm->claims != 0;
 
     if (v != NULL && vm_is_on(vm, v) && !(goes_on && only_firmware(s, vm, v))) {
-        vm->stays = drain->id; /* L2: once is enough */
+        vm->stays = drain->id; /* the drain tries each VM only once (L2) */
     }
 }
 
@@ -169,13 +172,13 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct volum
     }
 }
 
-/* D4: it is off, and what its firmware keeps is copied without an operation: copy_is_due(). */
+/* Whether the stopped VM's firmware state will be copied without an operation; see copy_is_due() (D4). */
 static bool follows_by_itself(const struct vm *vm)
 {
     return vm->claims == 0 && vm->wanted == WANT_STOPPED && vm->saved.tag == 0 && copy_has_later(vm->copy);
 }
 
-/* L2: something else is done with it, on a node that cannot tell how that ends. */
+/* Whether the VM has an unrelated job on a node that cannot report the result (L2). */
 static bool is_held_up(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct job *j = state_job(d->s, vm->job);
@@ -184,8 +187,8 @@ static bool is_held_up(const struct decide *d, const struct vm *vm, const struct
     return j != NULL && decide_unheard(d, j->node) != NULL && (part == NULL || part->parent != drain->id);
 }
 
-/* L2: a VM records only one drain that it stays for. Two drains would take turns at it forever, so the newer
- * one waits until the older one has ended. */
+/* Whether an older drain has already marked the VM as staying. A VM records only one such drain, so two
+ * drains would alternate forever; the newer one waits instead (L2). */
 static bool stays_for_older(const struct state *s, const struct vm *vm, const struct op *drain)
 {
     const struct op *other = state_op(s, vm->stays);
@@ -194,7 +197,8 @@ static bool stays_for_older(const struct state *s, const struct vm *vm, const st
            other->id < drain->id;
 }
 
-/* What is in the way of its move passes by itself; what does not is its reason to stay (L2). */
+/* Whether a temporary obstacle delays the VM's migration. A lasting obstacle returns false, so that the
+ * migration is tried and refused instead of awaited (L2). */
 static bool is_busy(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct claim *c = &vm->claim[0];

@@ -1,4 +1,4 @@
-/* volume_remove.c - a shared volume is unmounted everywhere, and forgotten. */
+/* volume_remove.c - unmounts a volume on all nodes, and removes it from the cluster. */
 #include "core/op/op.h"
 #include "core/site/site.h"
 
@@ -21,7 +21,7 @@ static int begin(struct apply *a)
             return RC_REFUSED;
         }
     }
-    for (unsigned i = 0; i < a->s->vms; i++) { /* of one whose disks are devices */
+    for (unsigned i = 0; i < a->s->vms; i++) { /* a VM with only block devices is saved on another volume */
         const struct vm *vm = a->s->vm[i];
 
         if (vm_is_saved(vm) && path_is_below(vm->saved.path, v->path)) {
@@ -31,7 +31,7 @@ static int begin(struct apply *a)
             return RC_REFUSED;
         }
     }
-    if (strcmp(a->s->witness.volume, v->name) == 0) { /* A12 */
+    if (strcmp(a->s->witness.volume, v->name) == 0) { /* the cluster needs the witness (A12) */
         (void)reject(a, RC_REFUSED, "the witness is on volume '%s'", v->name);
         advise(a, "remove the witness first (clusterctl quorum witness remove), then add it elsewhere: "
                   "clusterctl quorum witness add VOLUME");
@@ -90,7 +90,8 @@ void volume_stays_mounted(struct apply *a, const struct volume *v, uint32_t node
     node_set bit = NODE_BIT(node);
 
     if (o != NULL) {
-        o->tries += o->tried == 0 || (o->tried & bit) != 0; /* of several nodes that fail one counts */
+        /* Simultaneous failures on several nodes count once. */
+        o->tries += o->tried == 0 || (o->tried & bit) != 0;
         o->tried = (o->tried & bit) != 0 ? bit : o->tried | bit;
     }
 }
@@ -104,7 +105,7 @@ static void end(struct apply *a, const struct volume *v, enum op_state st, const
     }
 }
 
-/* It is mounted again where it was taken away. */
+/* Abandons the removal, so that the volume is mounted again where it was unmounted. */
 static void goes_on(struct volume *v)
 {
     v->removing = false;
@@ -119,7 +120,7 @@ void volume_keep(struct apply *a, struct volume *v, const char *why)
     end(a, v, OPS_FAILED, why);
 }
 
-/* What is to go is gone once it is mounted nowhere and nobody is at work on it, whatever ended that. */
+/* Also covers a mount or job that disappeared for another reason, such as fencing. */
 void volumes_remove(struct apply *a)
 {
     for (unsigned i = 0; i < a->s->volumes;) {
@@ -139,7 +140,7 @@ static void ended(struct apply *a, const struct op *o)
     struct volume *v = state_volume(a->s, o->subject);
 
     if (v != NULL) {
-        goes_on(v); /* else it is forgotten now */
+        goes_on(v); /* after a success, the caller deletes the volume next */
     }
 }
 
@@ -158,7 +159,7 @@ static void next(struct decide *d, const struct op *o)
             return;
         }
     }
-    if (v != NULL && op_is_spent(o)) { /* L2: it is in use there, and the others miss it */
+    if (v != NULL && op_is_spent(o)) { /* fail, so that the other nodes get the volume back (L2) */
         decide_op_end(d, o, OPS_FAILED, v->error);
     }
 }
