@@ -1,4 +1,4 @@
-/* check.c - the state's own consistency, and S1's rule of claims. */
+/* check.c - checks the invariants of the cluster state, including the claim rule S1. */
 #include "core/core.h"
 #include "core/state_edit.h"
 

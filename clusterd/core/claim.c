@@ -1,4 +1,4 @@
-/* claim.c - where a VM may exist: what evidence of it does to its claims (C1). */
+/* claim.c - updates a VM's claims, the nodes where the VM may exist, from committed evidence (C1). */
 #include "core/fence/disk_fence.h"
 #include "core/vm/processor.h"
 
@@ -22,8 +22,8 @@ static void claim_drop(struct vm *vm, uint32_t node)
 }
 
 /*
- * C1, C5: no migration comes from this node any more: it has said what became of the VM and nothing is in
- * flight there, or all that ran there is gone. What was seen at the other end before that counts no more.
+ * Records that `source` can no longer migrate the VM anywhere: it has reported the VM's state with no job
+ * running, or its QEMU is gone. Earlier reports from the migration's target are now outdated (C1, C5).
  */
 static void source_ended(struct apply *a, struct vm *vm, uint32_t source, bool runs)
 {
@@ -38,14 +38,14 @@ static void source_ended(struct apply *a, struct vm *vm, uint32_t source, bool r
         c->obs = OBS_UNKNOWN;
         vm->changed = a->index;
         if (n == NULL || n->state != NODE_OFFLINE) {
-            /* N1: the VM may have reached a boot of the target that the journal does not know yet. */
+            /* The target may have rebooted and then received the VM, without the journal knowing yet (N1). */
             c->arrived = !runs && a->s->level >= 7 ? a->index : c->arrived;
-            continue; /* its next word, or the end of its loss, decides */
+            continue; /* the target's next report, or its fencing, resolves the claim */
         }
         if (runs) {
-            claim_drop(vm, c->node); /* it was down meanwhile, and the VM has stayed where it was */
+            claim_drop(vm, c->node); /* the target is off, and the VM stayed on the source */
         } else {
-            node_lose_again(a, n); /* it may have booted and taken the VM */
+            node_lose_again(a, n); /* the target may have booted and received the VM */
         }
     }
 }
@@ -76,30 +76,32 @@ bool claim_saved_from(const struct vm *vm, uint32_t node, uint64_t save)
 }
 
 /*
- * S7: what was saved is spent once the VM runs again, whoever saw it first: the result of the resume may be
- * lost with its daemon, and a later inventory or probe tells. A state that was not consumed is no better
- * then: the disks are being written.
+ * Any report that the VM is running discards its saved state, because the disks are changing (S7). This
+ * holds even if the state was not marked as used, and for inventories and probes too: the result of the
+ * resume job is lost if its clusterd dies.
  */
 void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state obs)
 {
     uint32_t node = c->node;
-    /* D7: what lives on where its disks were taken away may have gone on elsewhere: it is only ended. */
+    /* A copy that survives on a node whose disk access was blocked can only be stopped, because the VM may
+     * have restarted elsewhere (D7). */
     bool dead = (obs == OBS_RUNNING || obs == OBS_PAUSED) && vm_is_cut_off(a->s, vm, node);
 
-    /* D13: somebody has resumed it on placeholders, so its memory no longer matches its disks. */
+    /* If the VM was resumed on placeholders, its memory no longer matches its disks (D13). */
     dead = dead || (obs == OBS_RUNNING && c->placeholders == PLACEHOLDERS_OPEN);
-    /* D13: only the resume job can tell whether it runs on its real images, so that job is repeated. */
+    /* Only the resume job can verify that the VM uses its real images. Record the VM as paused, so that
+     * the job is repeated (D13). */
     obs = dead || (obs == OBS_RUNNING && c->placeholders == PLACEHOLDERS_REPLACING) ? OBS_PAUSED : obs;
     c->obs = obs;
     c->half = c->half || dead;
     if (obs != OBS_UNKNOWN && vm->unclear_looks != 0) {
         vm->unclear_looks = 0;
-        vm->wait = false; /* for this it waited */
+        vm->wait = false; /* the delay was only for the next probe */
     }
     if (obs == OBS_RUNNING) {
         vm->nodes_lost_in_start = 0;
         memset(&vm->saved, 0, sizeof vm->saved);
-        c->half = false; /* whatever it was, now it is the VM */
+        c->half = false; /* a running copy is the current one */
         vm->suspended = vm->told_down = false;
         c->ran = true;
         c->halted = false;
@@ -110,8 +112,8 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         c->arrived = 0;
     }
     for (unsigned i = 0; obs == OBS_INCOMING && c->from == 0 && i < vm->claims; i++) {
-        vm->claim[i].half =
-            vm->claim[i].half && &vm->claim[i] == c; /* it never ran here: the source may go on */
+        /* The VM never ran on the target, so the source may resume it. */
+        vm->claim[i].half = vm->claim[i].half && &vm->claim[i] == c;
     }
     if (obs == OBS_ABSENT && c->from == 0) {
         claim_drop(vm, node);
@@ -121,13 +123,14 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         source_ended(a, vm, node, obs == OBS_RUNNING);
     }
     if (vm->op == 0 && vm->wanted == WANT_RUNNING && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING) {
-        vm->owner = vm->claim[0].node; /* L2: else a drain of another node waits for it */
+        vm->owner = vm->claim[0].node; /* otherwise a drain of the old owner would wait forever (L2) */
     }
 }
 
 /*
- * L1: what it was lost with is no failure of its own, whatever has failed before: moves, looks, starts. And
- * it had not been given up, or it would not have been there, though its restart_limit may be lower since.
+ * Lets a VM restart immediately after its node was lost, which is not the VM's fault (L1). Clears the
+ * failure counters. Also caps `restarts`, because restart_limit may have been lowered since the VM's last
+ * start.
  */
 static void begin_anew(const struct state *s, struct vm *vm)
 {
@@ -139,7 +142,8 @@ static void begin_anew(const struct state *s, struct vm *vm)
     vm->restarts = vm->restarts < vm->set.restart_limit ? vm->restarts : vm->set.restart_limit;
 }
 
-/* The node's word about the VM is not needed any more. True: a migration has brought it there since. */
+/* Releases the VM's claim on a node that was fenced or has rebooted. The claim stays if a migration may
+ * still bring the VM there, or has done so after entry `since`. Returns true in the latter case. */
 static bool lose_claim(struct apply *a, struct vm *vm, uint32_t node, uint64_t since)
 {
     struct claim *c = vm_claim(vm, node);

@@ -1,4 +1,4 @@
-/* state_edit.c - objects come into the state and leave it. */
+/* state_edit.c - adds objects to the cluster state, and removes them. */
 #include "core/volume/default_volume.h"
 #include "core/state_edit.h"
 
@@ -66,7 +66,7 @@ int fence_rename(struct fence_device *f, const char *node, const char *name)
 
 /* ---- lists ---- */
 
-/* Makes room for one more in an array of pointers; it grows at powers of two. */
+/* Ensures capacity for one more element in an array of n pointers. The capacity doubles at powers of two. */
 int list_reserve(void ***array, unsigned n)
 {
     void **grown;
@@ -148,7 +148,7 @@ int state_add_rule(struct state *s, struct rule *r)
     for (i = 0; i < r->vms; i++) {
         r->vm[i]->rule[r->vm[i]->rules++] = r;
     }
-    s->rule[s->rules++] = r; /* ids grow, so the end is its place */
+    s->rule[s->rules++] = r; /* IDs increase, so appending keeps the order */
     return 0;
 }
 
@@ -260,7 +260,7 @@ int state_add_notice(struct state *s, struct notice *n)
     return 0;
 }
 
-/* Ended operations beyond OPS_KEPT leave, the oldest first: they stand at the front, or near to it. */
+/* Drops the oldest finished operations beyond OPS_KEPT. They are at or near the front of the array. */
 static void ops_trim(struct state *s)
 {
     unsigned excess = s->ended > OPS_KEPT ? s->ended - OPS_KEPT : 0, dropped = 0, end = 0, to;
@@ -268,7 +268,7 @@ static void ops_trim(struct state *s)
     for (; dropped < excess && end < s->ops; end++) {
         dropped += s->op[end].state >= OPS_DONE;
     }
-    for (to = end; end-- > 0;) { /* those among them that have not ended move up, each only once */
+    for (to = end; end-- > 0;) { /* shift the unfinished ones up, each only once */
         if (s->op[end].state < OPS_DONE) {
             memmove(&s->op[--to], &s->op[end], sizeof *s->op);
         }
@@ -282,11 +282,11 @@ static void ops_trim(struct state *s)
 
 struct op *state_append_op(struct state *s, uint64_t id, enum op_kind kind)
 {
-    size_t gone = s->ops ? (size_t)(s->op - s->op_store) : 0; /* trimmed at the front */
+    size_t gone = s->ops ? (size_t)(s->op - s->op_store) : 0; /* unused slots before the first operation */
     struct op *o;
 
     if (gone == 0) {
-        s->op = s->op_store; /* none were left: from the front again */
+        s->op = s->op_store; /* an empty array starts at the front again */
     }
     if (gone + s->ops == s->ops_cap && gone > 0 && gone >= s->ops) {
         memcpy(s->op_store, s->op, s->ops * sizeof *s->op);
@@ -302,7 +302,7 @@ struct op *state_append_op(struct state *s, uint64_t id, enum op_kind kind)
         s->op = grown + gone;
         s->ops_cap = cap;
     }
-    o = &s->op[s->ops++]; /* ids grow, so the end is its place */
+    o = &s->op[s->ops++]; /* IDs increase, so appending keeps the order */
     memset(o, 0, sizeof *o);
     o->id = id;
     o->kind = kind;
@@ -341,7 +341,7 @@ void state_remove_job(struct state *s, struct job *j)
 {
     size_t at = (size_t)(j - s->job);
 
-    s->room += job_row(j->kind)->leaves; /* whoever waited for that looks again */
+    s->room += job_row(j->kind)->leaves; /* VMs that wait for capacity are reconsidered */
     memmove(j, j + 1, (s->jobs - at - 1) * sizeof *j);
     s->jobs--;
 }

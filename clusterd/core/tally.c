@@ -20,7 +20,7 @@ void tally_add(struct tally *sum, const struct tally *more, const struct tally *
     }
 }
 
-/* What was launched there and had not run yet has been down for longer. */
+/* A VM that was still starting on the node keeps its earlier down_ms. */
 void tally_node_lost(struct apply *a, const struct node *n)
 {
     a->s->tally.losses++;
@@ -53,7 +53,8 @@ static void recovered(struct tally_times *t, int64_t ms)
     }
 }
 
-/* A start that brings it back ends the time that it was down. */
+/* Counts the operation. A successful start also finishes the VM's outage, and records a recovery's
+ * duration. */
 void tally_op_ended(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);

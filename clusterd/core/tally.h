@@ -1,6 +1,6 @@
 /*
- * tally.h - what has come to pass in a state since it was made or read, for monitoring. It is derived:
- * neither written nor part of the digest, and no decision looks at it.
+ * tally.h - counters for monitoring, which cover the time since the state was created or loaded. They are
+ * not stored, are not part of the digest, and affect no decision.
  */
 #ifndef CLUSTERD_CORE_TALLY_H
 #define CLUSTERD_CORE_TALLY_H
@@ -10,7 +10,7 @@
 
 #include "core/kinds.h"
 
-/* Upper bounds of the time that a recovery takes (ms). */
+/* Upper bounds of the histogram buckets for recovery times, in ms. */
 #define TALLY_BOUNDS(X)                                                                                      \
     X(1000) X(2000) X(5000) X(10000) X(20000) X(30000) X(60000) X(120000) X(300000) X(900000)
 enum {
@@ -20,17 +20,17 @@ enum {
 };
 extern const uint32_t tally_bounds[TALLY_BOUND_COUNT];
 
-enum tally_cause { TALLY_NODE, TALLY_VM, TALLY_CAUSES }; /* its node was lost; it ended by itself */
+enum tally_cause { TALLY_NODE, TALLY_VM, TALLY_CAUSES }; /* node loss; unexpected VM stop */
 
-#define TALLY_OP_STATES 6 /* enum op_state */
+#define TALLY_OP_STATES 6 /* equals OPS_STATES */
 
-/* Numbers alone: it is added and subtracted as an array of them. */
+/* Must contain only uint64_t values, because tally_add() treats it as an array. */
 struct tally {
-    uint64_t ended[OP_KINDS][TALLY_OP_STATES]; /* operations */
-    uint64_t losses;                           /* of nodes */
-    uint64_t fences[2];                        /* fence agents that have ended: badly, well */
-    /* From the loss, or its end, until a VM ran again: how many, their sum, and how many within each bound
-     * alone. */
+    uint64_t ended[OP_KINDS][TALLY_OP_STATES]; /* finished operations, by kind and final state */
+    uint64_t losses;                           /* node losses */
+    uint64_t fences[2];                        /* finished fence jobs: [0] failed, [1] succeeded */
+    /* Recovery times, from the node's loss or the VM's stop until the VM ran again: their number, their
+     * sum, and a non-cumulative histogram. */
     struct tally_times {
         uint64_t n, ms, within[TALLY_BOUND_COUNT];
     } recovered[TALLY_CAUSES];

@@ -6,8 +6,8 @@
 #include "common/rc.h"
 #include "common/units.h"
 
-#define NEW_RING_MS 2000 /* until a new ring's quorum and its first words are known */
-#define RESTART_MS  5000 /* of clusterd, in an update */
+#define NEW_RING_MS 2000 /* for a new membership to report quorum and exchange first messages */
+#define RESTART_MS  5000 /* for clusterd to restart during an upgrade */
 
 void timing_quorum(struct time_order *o, int64_t ms, int64_t ring)
 {

@@ -1,6 +1,6 @@
 /*
- * timing.h - which times have to be more or less than others, so that nothing is done too early: what
- * `clusterctl validate --timing` judges, and what a setting may not break.
+ * timing.h - constraints between timeouts, which prevent premature action. `clusterctl validate --timing`
+ * reports them, and a new option value must satisfy them.
  */
 #ifndef CLUSTERD_CORE_TIMING_H
 #define CLUSTERD_CORE_TIMING_H
@@ -10,25 +10,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Of no_quorum_timeout_ms: VMs begin to be shut down, and what still runs is killed. */
+/* Percentages of no_quorum_timeout_ms at which a node begins to shut its VMs down, and at which it kills
+ * them. */
 #define BEGIN_PERCENT 50
 #define FORCE_PERCENT 85
 
 struct time_order {
-    char name[80]; /* of the time */
+    char name[80]; /* the timeout's name */
     int64_t ms;
     bool holds;
-    char bound[80];   /* "at least 8.4 s" */
-    const char *why;  /* static */
-    char remedy[120]; /* for when it does not hold */
+    char bound[80];   /* such as "at least 8.4 s" */
+    const char *why;  /* static string */
+    char remedy[120]; /* the command that fixes a violation */
 };
 
-/* no_quorum_timeout_ms; ring: what corosync needs to take a dead host out of its ring. */
+/* Checks no_quorum_timeout_ms. `ring` is how long corosync needs to remove a dead host from its
+ * membership. */
 void timing_quorum(struct time_order *o, int64_t ms, int64_t ring);
-/* restart_grace_ms. */
+/* Checks restart_grace_ms. */
 void timing_grace(struct time_order *o, int64_t ms);
 
-/* Says what is out of order, and what to do. */
+/* Sets err to describe a violated constraint and its remedy. */
 void timing_err(const struct time_order *o, struct err *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* alert.c - what an alert is for, and what it has yet to tell. */
+/* alert.c - matches notices to alerts, and finds the next notice that an alert must send. */
 #include "core/alert/alert.h"
 
 #include <string.h>
@@ -13,7 +13,7 @@ static const struct {
 };
 #define CLASSES (sizeof classes / sizeof classes[0])
 
-_Static_assert(EV_COUNT <= 128, "size"); /* struct alert has a bit for each */
+_Static_assert(EV_COUNT <= 128, "size"); /* struct alert has one bit for each event kind */
 
 static bool wants_event(const struct alert *al, uint32_t kind)
 {
@@ -43,7 +43,7 @@ const char *alert_kind_next(const struct alert *al, const char *after)
 
 const char *notice_class(const struct notice *n)
 {
-    for (size_t i = 1; i < CLASSES; i++) { /* all but "problem", which says how much it matters */
+    for (size_t i = 1; i < CLASSES; i++) { /* skip "problem", which is a severity rather than a topic */
         if ((n->classes & classes[i].bit) != 0) {
             return classes[i].word;
         }

@@ -1,12 +1,14 @@
 /*
- * alert.h - people are told of what happens: by alerts, which an operator has added (struct alert).
+ * alert.h - alerts, which notify people of cluster events by mail or through a program (struct alert).
  *
- * notice.c makes a notice of an applied entry that an alert is for, and keeps it until each of them has told
- * it, or it is dropped: the list is bounded. Each alert tells its notices one after the other, by jobs of the
- * kind JOB_ALERT on one node at a time. All of that is in the state, so whichever node is coordinator goes on
- * with it. A notice is told once, but for one whose program ended while its node was lost: that nobody knows.
+ * notice.c turns an applied journal entry into a notice if some alert subscribes to it. The notice stays
+ * queued until every such alert has sent it, or until the queue overflows. Each alert sends its notices in
+ * order, with one JOB_ALERT job at a time. The queue is part of the cluster state, so a new coordinator
+ * continues the delivery. A notice is sent once, but may be repeated if a node is lost before it reports
+ * the program's result.
  *
- * Which entries make a notice is part of a feature level, as any outcome of an event is (A13).
+ * The set of entries that cause a notice may change only with the feature level, like any other effect of
+ * an event (A13).
  */
 #ifndef CLUSTERD_CORE_ALERT_H
 #define CLUSTERD_CORE_ALERT_H
@@ -15,21 +17,22 @@
 #include "core/decide/decide.h"
 
 #define ALERTS_MAX  32
-#define NOTICES_MAX 100 /* that wait to be told; the oldest gives way, and is counted */
-/* So many tries a notice gets, two hours with the pauses between them. After that each gets one, until one
- * goes through. */
+#define NOTICES_MAX 100 /* queue length; on overflow the oldest is dropped and counted as missed */
+/* Attempts to send one notice; with the delays between them, they take two hours. After that, each notice
+ * gets only one attempt, until a delivery succeeds. */
 #define ALERT_TRIES    20
-#define ALERT_PAUSE_MS 600000 /* at most, between two tries */
+#define ALERT_PAUSE_MS 600000 /* longest delay between two attempts */
 
-/* What an alert can be for, besides kinds of entries: X(class, bit, word). The bits stand in the state. */
+/* X(class, bit, word): classes of notices that an alert can subscribe to, in addition to single event
+ * kinds. The bit values are stored in the cluster state. */
 #define ALERT_CLASSES(X)                                                                                     \
-    X(ALERT_PROBLEM, 1u, "problem") /* what somebody should be woken for */                                  \
-    X(ALERT_NODE, 2u, "node")       /* nodes come and go */                                                  \
+    X(ALERT_PROBLEM, 1u, "problem") /* urgent: needs an operator's attention */                              \
+    X(ALERT_NODE, 2u, "node")       /* nodes join, leave or are lost */                                      \
     X(ALERT_FENCING, 4u, "fencing")                                                                          \
-    X(ALERT_VM, 8u, "vm") /* VMs that end, come back, or cannot be started */                                \
+    X(ALERT_VM, 8u, "vm") /* VMs stop, restart or cannot be started */                                       \
     X(ALERT_VOLUME, 16u, "volume")                                                                           \
     X(ALERT_QUORUM, 32u, "quorum")                                                                           \
-    X(ALERT_TEST, 64u, "test") /* by `alert test`, for one alert alone */
+    X(ALERT_TEST, 64u, "test") /* sent by `alert test` to one alert only */
 
 enum alert_class {
 #define X(class, bit, word) class = bit,
@@ -39,58 +42,59 @@ enum alert_class {
 
 #define ALERT_KINDS_HINT                                                                                     \
     "valid kinds: problem, node, fencing, vm, volume, quorum, or any event kind (clusterctl events)"
-/* The kind of entries of that name, or 0 and a class; neither is set when it is none. */
+/* Looks up a --kind value. Returns the event kind with that name, or returns 0 and sets *class if the word
+ * names a class. For an unknown word, returns 0 and leaves *class unchanged. */
 uint32_t alert_kind(const char *word, uint32_t *class);
 bool alert_is_for(const struct alert *al, const struct notice *n);
-/* The words of what an alert is for, each after the one before it ("": the first); NULL: there are no more.
- */
+/* Iterates over the names of the classes and event kinds that the alert subscribes to. Pass "" to get the
+ * first name, and then the previous result. Returns NULL at the end. */
 const char *alert_kind_next(const struct alert *al, const char *after);
-/* The class that a program is told of first: "node", …; "other" for a kind of entry that is in none. */
+/* Returns the notice's main class for the alert program, such as "node", or "other" if it has no class. */
 const char *notice_class(const struct notice *n);
-/* What it is to tell next; NULL: nothing. */
+/* Returns the next notice that the alert must send, or NULL. */
 const struct notice *alert_next(const struct state *s, const struct alert *al);
-/* Its job in flight; NULL: none. */
+/* Returns the alert's running job, or NULL. */
 const struct job *alert_job(const struct state *s, const struct alert *al);
-/* May the node run an alert's program? What else it runs does not matter. */
+/* Whether the node may run an alert's program. The node need not have reported its VMs yet. */
 bool alert_may_run(const struct state *s, uint32_t node);
 
-/* ---- apply/alert.c ---- */
+/* ---- alert/apply.c ---- */
 
 int cmd_alert_add(struct apply *a);
 int cmd_alert_remove(struct apply *a);
 int cmd_alert_test(struct apply *a);
 int apply_vm_down(struct apply *a);
 int apply_alert_job(struct apply *a);
-/* error: why it has failed; NULL: it has not. */
+/* Records the result of a JOB_ALERT job. `error` is NULL on success. */
 void alert_result(struct apply *a, const struct job *j, const char *error);
 int deadline_alert(struct apply *a);
 
 /* ---- notice.c ---- */
 
-/* What an entry is compared with once it is applied. */
+/* Values saved before an entry is applied, so that notice_end() can find out what the entry changed. */
 struct before {
-    bool wanted; /* there are alerts; else nothing of it is set, and nothing is compared */
+    bool wanted; /* false if no alerts exist; the other members are then not set */
     struct job job;
-    uint64_t op; /* of the VM that it is about */
+    uint64_t op; /* the operation of the VM that the entry refers to */
     int64_t end_ms;
-    bool spent, broken; /* all that reaches the job's target has been tried; the volume has an error */
-    uint32_t unproven;  /* of the site's replicas */
+    bool spent, broken; /* all fence devices of the node have been tried; the volume has an error */
+    uint32_t unproven;  /* number of the site's replicas that failed their test boot */
     node_set lost;      /* nodes that have lost the volume */
     char subject[NAME_SIZE], node[NAME_SIZE];
-    char text[TEXT_SIZE]; /* as core_describe() has it */
+    char text[TEXT_SIZE]; /* the entry's description from core_describe() */
 };
 void notice_begin(const struct apply *a, struct before *b);
-/* The entry was applied. 0, or RC_NO_MEMORY: rejected. */
+/* Queues a notice for an entry that has just been applied. Returns 0, or rejects with RC_NO_MEMORY. */
 int notice_end(struct apply *a, const struct before *b);
-/* A notice for whoever wants it. 0, or RC_NO_MEMORY: rejected. */
+/* Queues a copy of the notice if any alert subscribes to it. Returns 0, or rejects with RC_NO_MEMORY. */
 int notice_add(struct apply *a, const struct notice *n);
-/* Those that nobody has yet to tell are forgotten. */
+/* Removes the notices that no alert still has to send. */
 void notices_tidy(struct state *s);
 
-/* ---- decide/alert.c ---- */
+/* ---- alert/decide.c ---- */
 
 void decide_alerts(struct decide *d);
-/* A VM that is wanted running is down, and stays so: alerts tell it, once. */
+/* Reports to the alerts, once, that a VM which should be running is down and cannot be started. */
 void decide_down(struct decide *d, const struct vm *vm, const char *why);
 
 #endif

@@ -1,4 +1,7 @@
-/* apply.c - an operator's commands about alerts, and what came of their jobs. */
+/*
+ * apply.c - applies the `alert` commands and the results of alert jobs, and maintains the queue of
+ * notices.
+ */
 #include "core/alert/alert.h"
 
 #include <stdlib.h>
@@ -76,7 +79,7 @@ static struct alert *the_alert(struct apply *a)
     return al;
 }
 
-/* One word of --kind. */
+/* Subscribes the alert to one value of --kind. */
 static int take_kind(struct apply *a, struct alert *al, const char *word)
 {
     uint32_t class = 0, kind = alert_kind(word, &class);
@@ -95,7 +98,7 @@ static int take_kind(struct apply *a, struct alert *al, const char *word)
     return 0;
 }
 
-/* A name in the program's environment, and none of those that it is told by. */
+/* Whether the key is a valid environment variable name that clusterd does not reserve for the notice. */
 static bool is_variable(const char *key)
 {
     static const char first[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_";
@@ -105,7 +108,8 @@ static bool is_variable(const char *key)
            strncmp(key, "CRM_alert_", 10) != 0 && strncmp(key, "CLUSTERD_", 9) != 0;
 }
 
-/* What a mail program takes for one address and nothing else: no option, no list, no second line. */
+/* Whether a mail program would read the text as exactly one address, not as an option, a list or two
+ * lines. */
 static bool is_address(const char *text)
 {
     for (const char *c = text; *c != '\0'; c++) {
@@ -222,7 +226,8 @@ int cmd_alert_remove(struct apply *a)
     return 0;
 }
 
-/* Behind what waits already, which is tried at once: whether it works now is the question. */
+/* Queues a test notice after any waiting notices. Cancels the retry delay, because the operator wants to
+ * know whether the alert works now. */
 int cmd_alert_test(struct apply *a)
 {
     struct notice n = {.index = a->index,
@@ -275,7 +280,7 @@ void alert_result(struct apply *a, const struct job *j, const char *error)
     struct alert *al = state_alert(a->s, j->subject);
 
     if (al == NULL || j->loss <= al->told) {
-        return; /* it was replaced meanwhile */
+        return; /* the alert was removed or replaced while the job ran */
     }
     if (error == NULL) {
         al->told = j->loss;

@@ -1,10 +1,11 @@
-/* decide.c - who tells the next notice of each alert. */
+/* decide.c - schedules the job that sends each alert's next notice. */
 #include "core/alert/alert.h"
 
 #include "common/secret.h"
 
-/* The coordinator first: it is the one that is certainly there. After a failure the others in turn, for a way
- * out, a mail server or the program itself may be missing on one node alone. */
+/* Chooses the node that sends a notice, or returns 0. The coordinator tries first, because it is certainly
+ * up. After a failure the other nodes take turns, because only one node may lack the network route, the
+ * mail server or the program. */
 static uint32_t executor(const struct decide *d, uint32_t tries)
 {
     uint32_t node[NODES_MAX], n = 0;

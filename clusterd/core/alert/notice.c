@@ -1,8 +1,9 @@
 /*
- * notice.c - what an applied entry means to people.
+ * notice.c - turns an applied journal entry into a human-readable notice for the alerts.
  *
- * It is judged by what has changed, not by the entry alone: a VM may end by the word of several kinds of
- * entries. So what matters is noted before the entry is applied (notice_begin), and compared afterwards.
+ * A notice depends on what changed in the state, not only on the entry's kind: for example, several kinds
+ * of entry can report that a VM has stopped. notice_begin() therefore saves the relevant values before the
+ * entry is applied, and notice_end() compares them afterwards.
  */
 #include "core/alert/alert.h"
 #include "core/fence/verify.h"
@@ -38,7 +39,7 @@ static void name_node(const struct state *s, struct notice *n, uint32_t id)
     }
 }
 
-/* ---- before ---- */
+/* ---- before the entry is applied ---- */
 
 void notice_begin(const struct apply *a, struct before *b)
 {
@@ -63,7 +64,7 @@ void notice_begin(const struct apply *a, struct before *b)
     }
     text_copy(b->subject, sizeof b->subject, j != NULL ? j->subject : o != NULL ? o->subject : e->subject);
     if (n != NULL) {
-        text_copy(b->node, sizeof b->node, n->name); /* it may be removed */
+        text_copy(b->node, sizeof b->node, n->name); /* the entry may remove the node */
         b->spent = fence_is_spent(a->s, n);
     }
     vm = state_vm(a->s, b->subject);
@@ -77,9 +78,9 @@ void notice_begin(const struct apply *a, struct before *b)
     core_describe(a->s, e, b->text, sizeof b->text);
 }
 
-/* ---- what has become of what ---- */
+/* ---- after the entry is applied ---- */
 
-/* It is gone; or its clusterd alone, which may be back in a moment. */
+/* Describes a lost node. If only clusterd is down, the notice is not urgent, because it may be restarting. */
 static void judge_lost(const struct apply *a, const struct node *node, struct notice *n)
 {
     bool lost = node->state == NODE_UNCLEAN;
@@ -144,7 +145,7 @@ static void judge_node(const struct apply *a, const struct before *b, struct not
     }
 }
 
-/* Nobody may be watching a rolling update, or a scheduled drain. */
+/* Reports on rolling updates and scheduled drains, because these may run unattended. */
 static void judge_planned_work(const struct apply *a, const struct before *b, struct notice *n)
 {
     const struct event *e = a->e;
@@ -165,7 +166,8 @@ static void judge_planned_work(const struct apply *a, const struct before *b, st
     }
 }
 
-/* A failed try is followed by others; what matters is that none of the devices has done it. */
+/* A failed fence attempt is retried, so it is urgent only once all of the node's fence devices have
+ * failed. */
 static void judge_fence(const struct apply *a, const struct before *b, struct notice *n)
 {
     const struct node *node = state_node(a->s, b->job.to);
@@ -189,7 +191,7 @@ static void judge_fence(const struct apply *a, const struct before *b, struct no
     }
 }
 
-/* An operation of the VM has ended. */
+/* Describes the outcome of a VM's finished operation. */
 static void judge_op(const struct apply *a, struct vm *vm, const struct op *o, struct notice *n)
 {
     bool down = vm->claims == 0 && vm->wanted == WANT_RUNNING;
@@ -197,7 +199,8 @@ static void judge_op(const struct apply *a, struct vm *vm, const struct op *o, s
 
     name_node(a->s, n, vm->claims ? vm->claim[0].node : o->to);
     text_copy(n->why, sizeof n->why, o->why);
-    if (failed && down && o->kind == OP_START) { /* the next tries fail as well, until it is mended */
+    /* Retries will fail too, so mark only the first failure as urgent. */
+    if (failed && down && o->kind == OP_START) {
         say(n, ALERT_VM | (o->recovery && !vm->told_down ? ALERT_PROBLEM : 0), false,
             "VM '%s' cannot be started: %s", vm->name, o->error);
         vm->told_down = vm->told_down || o->recovery;
@@ -213,7 +216,8 @@ static void judge_op(const struct apply *a, struct vm *vm, const struct op *o, s
     }
 }
 
-/* VMs that rules keep together have moved as one, or have not: told once, whatever its parts have tried. */
+/* Describes the outcome of a move-together operation in one notice, instead of one for each VM and
+ * attempt. */
 static void judge_together(const struct apply *a, const struct op *o, struct notice *n)
 {
     name_node(a->s, n, o->state == OPS_DONE ? o->to : o->from);
@@ -223,13 +227,13 @@ static void judge_together(const struct apply *a, const struct op *o, struct not
         o->state == OPS_FAILED ? ": " : op_state_key(o->state), o->state == OPS_FAILED ? o->error : "");
 }
 
-/* What the program that keeps replicas reports of their state is always something new. */
+/* Describes a report of the replication service. No comparison is needed, because it reports only changes. */
 static void judge_replica(const struct event *e, const struct vm *vm, struct notice *n)
 {
     const struct vm_replica *r = vm->replica;
 
     if (event_get(e, "proven") != NULL) {
-        return; /* once a day, and as it should be */
+        return; /* a successful daily test boot needs no notice */
     }
     if (r->taken_over) {
         bool planned = r->wish != 0;
@@ -294,7 +298,7 @@ static void judge_vm(const struct apply *a, const struct before *b, struct notic
     }
 }
 
-/* D8 */
+/* Describes a node that has lost or regained access to a volume (D8). */
 static void judge_loss(const struct apply *a, const struct before *b, const struct volume *v,
                        struct notice *n)
 {
@@ -326,7 +330,7 @@ static void judge_volume(const struct apply *a, const struct before *b, struct n
     }
 }
 
-/* More of its replicas do not come up than before, or all do again. */
+/* Reports that more of a site's replicas fail their test boot than before, or that all pass again. */
 static void judge_site(const struct apply *a, const struct before *b, struct notice *n)
 {
     const struct site *site = a->e->kind == EV_CMD_SITE_REPORT ? state_site(a->s, b->subject) : NULL;
@@ -349,7 +353,7 @@ static void judge_quorum(const struct apply *a, const struct before *b, struct n
     }
 }
 
-/* Else each alert would tell of itself, for ever. */
+/* Entries about alerts cause no notices, because each delivery would otherwise trigger another one. */
 static bool is_about_alerts(const struct event *e, const struct before *b)
 {
     return b->job.kind == JOB_ALERT || (e->kind == EV_JOB && e->num == JOB_ALERT) ||

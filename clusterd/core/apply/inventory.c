@@ -1,4 +1,4 @@
-/* inventory.c - a node says what it runs (C3). */
+/* inventory.c - applies inventories, in which a node reports the state of its VMs (C3). */
 #include "core/fence/disk_fence.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
@@ -14,16 +14,16 @@ bool vm_shut_down(struct vm *vm, uint64_t op)
     if (vm->wanted != WANT_RUNNING || vm->op != op || vm->set.on_guest_shutdown != 0) {
         return false;
     }
-    vm->wanted = WANT_STOPPED; /* its owner shut it down from inside */
+    vm->wanted = WANT_STOPPED; /* respect a shutdown from inside the guest */
     return true;
 }
 
 void vm_count_restart(struct apply *a, struct vm *vm)
 {
-    int64_t gone = a->e->time_ms - vm->restart_since_ms; /* since the window began */
+    int64_t gone = a->e->time_ms - vm->restart_since_ms; /* time since the restart window began */
 
     if (gone > (int64_t)vm->set.restart_window_ms ||
-        (gone < 0 && a->s->level >= 2)) { /* the clock was set back: nobody knows how long ago it began */
+        (gone < 0 && a->s->level >= 2)) { /* the clock was set back, so the window's age is unknown */
         vm->restart_since_ms = a->e->time_ms;
         vm->restarts = 0;
     }
@@ -31,8 +31,9 @@ void vm_count_restart(struct apply *a, struct vm *vm)
 }
 
 /*
- * The VM ended by itself while it was wanted running: counts its restarts within the window. Not so where the
- * node speaks for the first time in this term, or says so: without quorum it has ended its VMs (S2).
+ * Handles a VM that stopped unexpectedly although it should be running, and counts the restart. The
+ * restart is not counted if this is the node's first inventory of the term, or has EVF_FORCE: the node may
+ * have stopped its VMs because it lost quorum (S2).
  */
 static void vm_ended_by_itself(struct apply *a, const struct node *n, struct vm *vm, const char *how)
 {
@@ -41,7 +42,7 @@ static void vm_ended_by_itself(struct apply *a, const struct node *n, struct vm 
         return;
     }
     tally_vm_ended(a, vm);
-    if (a->s->level >= 2) { /* it had started, whatever failed before */
+    if (a->s->level >= 2) { /* the VM did start, so reset the earlier failures */
         vm->tries = vm->conflicts = 0;
         vm->wait = false;
     }
@@ -57,8 +58,9 @@ static void vm_ended_by_itself(struct apply *a, const struct node *n, struct vm 
 }
 
 /*
- * Somebody has suspended it: it was seen to run here, alone, and nothing of ours was at work on it. Whatever
- * else stands paused may be a half of a migration (C5), or a state that is being restored (S7).
+ * Whether a paused VM was suspended by an administrator: it was seen running on this node only, and no
+ * cluster operation was acting on it. Any other paused VM may be a leftover of a migration (C5), or a
+ * saved state that is being restored (S7).
  */
 static bool is_suspended(const struct apply *a, const struct vm *vm, const struct claim *c)
 {
@@ -70,14 +72,14 @@ static bool is_suspended(const struct apply *a, const struct vm *vm, const struc
            (vm->copy == NULL || !vm->copy->unsettled);
 }
 
-/* W5: its node had lost the quorum, and has paused it. */
+/* Whether the node reports that it paused the VM because it lost quorum (W5). */
 static bool is_halted(const char *how)
 {
     return strcmp(how, "halted") == 0;
 }
 
-/* The word of an inventory for a VM; from level 3 on it tells which paused ones were suspended by hand, from
- * level 6 on which ones for want of a quorum. */
+/* Converts a VM's state in an inventory to enum obs_state. Two words refine "paused": "suspended" by an
+ * administrator (from level 3), and "halted" because quorum was lost (from level 6). */
 static enum obs_state obs_of(const char *how)
 {
     return strcmp(how, "suspended") == 0 || is_halted(how) ? OBS_PAUSED : obs_from_key(how);
@@ -98,26 +100,29 @@ static void inventory_claim(struct apply *a, struct node *n, struct vm *vm, stru
     obs = loss_hides(a->s, vm, n->id, obs);
     vm->suspended = vm->suspended || (strcmp(how, "suspended") == 0 && is_suspended(a, vm, c));
     c->halted = obs == OBS_UNKNOWN ? c->halted : is_halted(how);
-    claim_seen(a, vm, c, obs); /* C1: its own definite inventory with no job in flight */
+    claim_seen(a, vm, c, obs); /* valid evidence: the node's own report, and no job is running (C1) */
     if (obs == OBS_ABSENT) {
         vm->changed = a->index;
         if (outdated && vm->claims == 0) {
-            memset(&vm->end, 0, sizeof vm->end); /* it has run since, and nobody knows why it has ended now */
+            memset(&vm->end, 0, sizeof vm->end); /* the recorded cause belongs to an earlier stop */
         }
         if (ran) {
             vm_ended_by_itself(a, n, vm, how);
         } else if (a->s->level >= 2 && strcmp(how, "shutdown") == 0) {
-            (void)vm_shut_down(vm, vm_move_waits(a->s, vm)); /* while nobody looked */
+            /* The guest shut down while its state was unknown. */
+            (void)vm_shut_down(vm, vm_move_waits(a->s, vm));
         }
     } else if (obs == OBS_RUNNING) {
-        if (a->s->level < 2 || n->mode != MODE_DRAINING) { /* L2: else a drain counts its tries */
+        /* A drain needs the count to limit its attempts (L2). */
+        if (a->s->level < 2 || n->mode != MODE_DRAINING) {
             vm->tries = vm->conflicts = 0;
             vm->error[0] = '\0';
         }
     }
 }
 
-/* D7: where its disks were cut off the cluster knows why it is there, and ends it. */
+/* Raises an alarm for a VM found on a node without a claim. This is expected if fencing blocked the node's
+ * disk access, and the cluster then just stops that copy (D7). */
 static void alarm_surprise(struct apply *a, const struct node *n, const struct vm *vm, const char *how)
 {
     if (vm_is_cut_off(a->s, vm, n->id)) {
@@ -134,7 +139,8 @@ static void alarm_surprise(struct apply *a, const struct node *n, const struct v
     }
 }
 
-/* A QEMU of ours runs where no claim is: the claim is entered now, so that nothing else starts it. */
+/* Handles a cluster VM found on a node that has no claim. Records a claim, so that the VM is not started
+ * anywhere else. */
 static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, const char *how)
 {
     enum obs_state obs = obs_of(how);
@@ -152,14 +158,15 @@ static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, c
     taken = vm->owner == 0 && (obs == OBS_RUNNING || (obs == OBS_PAUSED && a->s->level >= 2));
     if (taken) {
         vm->suspended = vm->claims == 0 && strcmp(how, "suspended") == 0;
-        vm->owner = n->id; /* REQ-F7: it ran before it was added, maybe to a full disk: it is taken over */
+        /* Adopt a VM that ran before it was added, even if a full disk paused it (REQ-F7). */
+        vm->owner = n->id;
         vm_should_run(vm);
         vm->found = a->s->level >= 3;
     }
     if (a->s->level >= 3 && obs == OBS_RUNNING) {
-        vm->error[0] = '\0'; /* that it had left another node was none */
+        vm->error[0] = '\0'; /* the VM left its old node, but did not fail */
     }
-    a->s->room++; /* others may have had their places there */
+    a->s->room++; /* placements planned for this node may no longer fit */
     c = &vm->claim[vm->claims++];
     c->node = n->id;
     c->index = a->index;
@@ -170,7 +177,7 @@ static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, c
     vm->changed = a->index;
 }
 
-/* It runs here, as it is known to: that is what most inventories say of most VMs. */
+/* Fast path: whether the inventory only confirms that the VM runs on this node, as it does for most VMs. */
 static bool says_nothing_new(const struct node *n, const struct vm *vm, const char *how)
 {
     const struct claim *c = &vm->claim[0];
@@ -181,15 +188,15 @@ static bool says_nothing_new(const struct node *n, const struct vm *vm, const ch
            vm->saved.path[0] == '\0';
 }
 
-/* What the inventory says of one VM; how is NULL when it does not name it. */
+/* Applies an inventory's report on one VM. `how` is NULL if the inventory does not list the VM. */
 static void inventory_vm(struct apply *a, struct node *n, struct vm *vm, const char *how)
 {
     const struct event *e = a->e;
     struct claim *c = vm_claim(vm, n->id);
 
     vm->inventoried = a->index;
-    /* C1: what was looked at before the VM's last change says nothing of it now, and while a job is in
-     * flight only that job's end does. */
+    /* An inventory taken before the VM's last change is outdated. While a job runs, only the job's result
+     * counts as evidence (C1). */
     if (vm->job != 0 || e->index < vm->changed || says_nothing_new(n, vm, how)) {
         return;
     }
@@ -214,12 +221,14 @@ void vm_note_end(struct apply *a, struct vm *vm, const char *cause, const char *
         const struct node *n = &a->s->node[id];
 
         if (n->id != 0 && id != a->e->node && n->state != NODE_OFFLINE && vm_claim(vm, id) == NULL) {
-            vm->unseen |= NODE_BIT(id); /* C1: somebody has moved it there past the cluster, so it runs */
+            /* The VM was migrated outside the cluster's control, so it may run on any node (C1). */
+            vm->unseen |= NODE_BIT(id);
         }
     }
 }
 
-/* C1: as an inventory that does not list the VM, and that knows why. */
+/* Applies a report that a VM has stopped. It acts like an inventory without the VM, but adds the cause
+ * (C1). */
 int apply_vm_ended(struct apply *a)
 {
     const struct event *e = a->e;
@@ -239,7 +248,8 @@ int apply_vm_ended(struct apply *a)
                       "current cluster state",
                       vm->name, e->node);
     }
-    /* Its owner has shut it down, or saved it to a file of his own, which a start would make worthless. */
+    /* A deliberate stop: the guest was shut down, or an administrator saved it to a private file, which a
+     * restart would invalidate. */
     wished = strcmp(cause, "shutdown") == 0 || strcmp(cause, "saved") == 0;
     inventory_claim(a, n, vm, c, wished ? "shutdown" : "absent");
     vm_note_end(a, vm, cause, e->text);
@@ -261,7 +271,7 @@ int apply_inventory(struct apply *a)
     for (unsigned i = 0; i < e->kvs; i++) {
         struct vm *vm = state_vm_by_uuid(a->s, e->kv[i].key);
 
-        if (vm != NULL && vm->inventoried != a->index) { /* of two words the first counts */
+        if (vm != NULL && vm->inventoried != a->index) { /* if a VM is listed twice, the first entry counts */
             inventory_vm(a, n, vm, e->kv[i].value);
         }
     }
@@ -278,11 +288,13 @@ int apply_inventory(struct apply *a)
         }
         copy_heard(a, n);
         n->inventory_term = e->num;
-        n->fence_wait = n->fence_wait && !node_has_come(a->s, n); /* its devices were to be asked again */
+        /* The node is back, so its fence devices need no further query. */
+        n->fence_wait = n->fence_wait && !node_has_come(a->s, n);
         node_drop_orphans(a, n->id, n->session);
         node_try_online(a, n);
         if (a->s->level >= 2) {
-            startup_try_end(a->s); /* in a second term those who came in the first only speak */
+            /* After a new election, nodes that joined earlier only send an inventory. */
+            startup_try_end(a->s);
         }
     } else if (a->s->level >= 2) {
         node_drop_orphans(a, n->id, n->session);

@@ -1,7 +1,10 @@
-/* pace.c - a job that has moved, saved or restored a VM shows how fast that goes: pace.h keeps it. */
+/*
+ * pace.c - updates the speed statistics (op/pace.h) from the results of jobs, such as migrations and
+ * saves.
+ */
 #include "core/apply/apply.h"
 
-/* Others that leave the same node live. */
+/* Counts the other live migrations that are leaving the same node. */
 static unsigned beside(const struct state *s, const struct job *j)
 {
     unsigned n = 0;
@@ -19,7 +22,7 @@ static uint32_t took_ms(const struct apply *a, const struct op *o)
     return ms < 0 ? 0 : ms > INT32_MAX ? INT32_MAX : (uint32_t)ms;
 }
 
-/* Only a first attempt that began at once shows what a failover takes. */
+/* Records the fencing time only for a first attempt without delay, because only that predicts a failover. */
 void pace_learn_fence(struct apply *a, struct node *n)
 {
     int64_t ms = a->e->time_ms - n->lost_ms[0];
@@ -34,7 +37,7 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
 {
     struct op *o = state_op(a->s, j->op);
     struct pace *p = &a->s->node[j->node].pace;
-    bool limited = o != NULL && o->limit != 0; /* such a move says nothing of the line */
+    bool limited = o != NULL && o->limit != 0; /* a rate-limited migration does not measure the link */
 
     if (a->s->level < 6) {
         return;
@@ -66,7 +69,7 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
     } else if (j->kind != JOB_RESUME) {
         return;
     }
-    /* It stands still all this time, unless a save says for how long. */
+    /* The whole job counts as downtime, unless a save reports a shorter pause. */
     if (o != NULL && o->kind == OP_QUICK) {
         uint64_t still = j->kind == JOB_SAVE ? pace_figure(event_get(a->e, "saved"), "still_ms") : 0;
         uint32_t took = took_ms(a, o);

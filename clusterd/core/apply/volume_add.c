@@ -1,4 +1,4 @@
-/* volume_add.c - an operator adds a volume: what each type may have as its source. */
+/* volume_add.c - applies `volume add`, and validates the source of each volume type. */
 #include "core/exclusive/exclusive.h"
 
 #include <stdlib.h>
@@ -21,7 +21,7 @@ static int check_directory(struct apply *a, const char *source, char out[PATH_SI
     return check_path(a, source);
 }
 
-/* A path of one below another's would have two volumes. */
+/* Rejects a source that is nested with another volume's, because a disk would then belong to both volumes. */
 static int check_apart(struct apply *a, const char *source)
 {
     for (unsigned i = 0; i < a->s->volumes; i++) {
@@ -66,7 +66,7 @@ static int check_server(struct apply *a, const char *source, char out[PATH_SIZE]
     return check_apart(a, out);
 }
 
-/* D5: what no two nodes may mount, and what mounts it. */
+/* Validates the block device and the OCF agents of an exclusive volume (D5). */
 static int check_alone(struct apply *a, const char *source, char out[PATH_SIZE])
 {
     const char *agents = event_get(a->e, "agents");
@@ -87,11 +87,10 @@ static int check_alone(struct apply *a, const char *source, char out[PATH_SIZE])
 
 static const struct type {
     const char *word;
-    unsigned level;    /* that all nodes need to know it */
+    unsigned level;    /* the feature level that this type needs */
     const char *alone; /* a parameter that no other type has */
     const char *refuse;
-    int (*check)(struct apply *a, const char *source,
-                 char out[PATH_SIZE]); /* out: what is kept of the source */
+    int (*check)(struct apply *a, const char *source, char out[PATH_SIZE]); /* out: the canonical source */
 } types[] = {
     {"directory", 0, NULL, NULL, check_directory},
     {"device", 6, NULL, NULL, check_devices},
@@ -116,7 +115,7 @@ static int check_type(struct apply *a, const char *word, const char *source, cha
         return RC_REFUSED;
     }
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
-        /* S5: nodes of an earlier version read over it. */
+        /* Below that type's level, ignore the parameter as older versions do (S5). */
         if (&types[i] != type && a->s->level >= types[i].level && types[i].alone != NULL &&
             event_get(a->e, types[i].alone) != NULL) {
             return reject(a, RC_USAGE, "%s", types[i].refuse);
@@ -125,7 +124,7 @@ static int check_type(struct apply *a, const char *word, const char *source, cha
     return type->check(a, source, out);
 }
 
-/* There is none yet of that name, or at that place. */
+/* Rejects a name or a source that another volume already has. */
 static int check_new(struct apply *a, const char *source)
 {
     if (state_volume(a->s, a->e->subject) != NULL) {
@@ -173,7 +172,7 @@ int cmd_volume_add(struct apply *a)
         exclusive_added(a->s, v);
     }
     if ((a->e->flags & EVF_FORCE) != 0 && a->s->level >= IDENTITY_LEVEL) {
-        v->id.accepted = ~(node_set)0; /* D9: even if it belongs to another cluster */
+        v->id.accepted = ~(node_set)0; /* accept the storage even if another cluster owns it (D9) */
     }
     if (state_add_volume(a->s, v) != 0) {
         free(v);

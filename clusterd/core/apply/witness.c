@@ -1,10 +1,13 @@
-/* witness.c - where the disk witness is (A12). The journal has it as a member, and shell/consensus/witness.c
- * opens it. */
+/*
+ * witness.c - applies the commands that add and remove the disk witness (A12). The state stores only its
+ * location. The journal counts its vote, and shell/consensus/witness.c opens it.
+ */
 #include "core/op/op.h"
 
 #include <string.h>
 
-/* What is on a host itself falls with it, and each host would see its own. */
+/* Returns why the device is local to a host, or NULL. A local device cannot be the witness, because it
+ * fails with its host, and each host would see a different one. */
 static const char *is_of_host(const char *path)
 {
     static const char *const kinds[][2] = {
@@ -43,7 +46,7 @@ static int take_device(struct apply *a, struct witness *w)
     return 0;
 }
 
-/* A volume's path, or a device's. */
+/* Sets the witness's path from the command, which names either a volume or a device. */
 static int take_path(struct apply *a, struct witness *w)
 {
     const struct volume *v = a->e->subject[0] != '\0' ? state_volume(a->s, a->e->subject) : NULL;

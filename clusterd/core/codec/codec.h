@@ -1,6 +1,7 @@
 /*
- * codec.h - the state's parts as bytes. One table or function a structure serves both directions, so that
- * writing and reading cannot drift apart. For codec/state.c, which puts them together.
+ * codec.h - serializes the parts of the cluster state; codec/state.c combines them into a snapshot.
+ *
+ * Each c_*() function both encodes and decodes its value, so that the two directions cannot diverge.
  */
 #ifndef CLUSTERD_CORE_CODEC_H
 #define CLUSTERD_CORE_CODEC_H
@@ -8,7 +9,7 @@
 #include "core/objects/field.h"
 #include "core/state_edit.h"
 
-/* Writes when w is set, else reads. */
+/* Encodes into w if w is set; otherwise decodes from r. */
 struct codec {
     struct buf *w;
     struct rd *r;
@@ -21,17 +22,17 @@ void c_u64(struct codec *c, uint64_t *v);
 void c_i64(struct codec *c, int64_t *v);
 void c_u32(struct codec *c, uint32_t *v);
 void c_bool(struct codec *c, bool *v);
-/* A number below count; another one is damage. */
+/* Codes a number below `count` and returns it. Decoding a larger number marks the input as corrupt. */
 unsigned c_range(struct codec *c, unsigned v, unsigned count);
 void c_str(struct codec *c, char *s, size_t size);
-/* A text of any length up to max; read, it is allocated. */
+/* Codes a string of up to `max` bytes. Decoding allocates the string. */
 void c_dup(struct codec *c, char **s, size_t max);
 void c_node_id(struct codec *c, uint32_t *id);
-/* One that the level does not have yet keeps its default. */
+/* Codes an option that exists from feature level `level` on. Below that level, *v keeps its default. */
 void c_option(struct codec *c, uint32_t *v, unsigned level);
-/* Makes room for what is about to be read. */
+/* Allocates a zeroed array for decoding. If memory runs out, marks the input as bad and returns NULL. */
 void *c_alloc(struct codec *c, size_t n, size_t size);
-/* An object by its table: the fields that the level has. */
+/* Codes those fields in the object's table that exist at the codec's feature level. */
 void c_fields(struct codec *c, const struct object_type *type, void *object);
 
 #define C_ENUM(c, field, type, count) ((field) = (type)c_range((c), (unsigned)(field), (count)))
@@ -41,7 +42,7 @@ void c_fields(struct codec *c, const struct object_type *type, void *object);
 void c_removed(struct codec *c, struct state *s);
 
 /* ---- codec/object.c ---- */
-/* What there is once: term and index, the witness, the options; and all nodes. */
+/* Codes the cluster-wide values, such as the term, the witness and the options, and all nodes. */
 void c_head(struct codec *c, struct state *s);
 void c_op(struct codec *c, struct op *o);
 void c_job(struct codec *c, struct job *j);

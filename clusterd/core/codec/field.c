@@ -1,4 +1,4 @@
-/* field.c - single fields of the state, to bytes and back. */
+/* field.c - encodes and decodes single fields of the cluster state. */
 #include "core/codec/codec.h"
 
 #include <endian.h>
@@ -126,8 +126,8 @@ static void c_field(struct codec *c, const struct field *f, void *object)
     }
 }
 
-/* Writes a number, a flag or an empty text as c_field() would, but without calls: most fields are such, and
- * every digest writes all of them. False: it is another field, or the buffer has to grow. */
+/* Fast path of c_field() for a number, a flag or an empty string. Most fields are of these types, and
+ * every digest encodes all fields. Returns false for any other field, or if the buffer has to grow. */
 static bool write_short(struct buf *b, const struct field *f, const void *object)
 {
     const void *at = (const char *)object + f->offset;

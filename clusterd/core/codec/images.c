@@ -1,4 +1,4 @@
-/* images.c - the images that removed VMs last ran on (images.h). */
+/* images.c - encodes and decodes the records of the disk images that removed VMs last used (vm/images.h). */
 #include "core/codec/codec.h"
 #include "core/vm/images.h"
 

@@ -1,4 +1,7 @@
-/* object.c - the parts of the state that have no field table: its head, operations, jobs, notices. */
+/*
+ * object.c - encodes and decodes the parts of the state that have no field table: the cluster-wide values,
+ * operations, jobs and notices.
+ */
 #include "core/codec/codec.h"
 #include "core/vm/processor.h"
 #include "core/rolling/rolling.h"
@@ -18,7 +21,7 @@ void c_op(struct codec *c, struct op *o)
     c_u32(c, &o->tries);
     c_u32(c, &o->flags);
     C_ENUM(c, o->mode, enum migration_mode, MIG_NONE + 1);
-    if (o->kind == OP_DRAIN) { /* one stored field serves both */
+    if (o->kind == OP_DRAIN) { /* `blocked` and `method` share one stored field */
         C_STR(c, o->blocked);
     } else {
         C_STR(c, o->method);
@@ -77,7 +80,7 @@ void c_notice(struct codec *c, struct notice *n)
     c_bool(c, &n->good);
     C_STR(c, n->node);
     C_STR(c, n->subject);
-    if (!c->digests) { /* two builds of one level may word it differently */
+    if (!c->digests) { /* not in the digest: two versions may word a notice differently */
         C_STR(c, n->text);
         C_STR(c, n->why);
     }

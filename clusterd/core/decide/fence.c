@@ -1,4 +1,7 @@
-/* fence.c - a lost node is switched off: by which devices, and who runs their agents (S3, N1, N3). */
+/*
+ * fence.c - decides when to fence a lost node, with which devices, and which node runs the fence agent
+ * (S3, N1, N3).
+ */
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/node/losses.h"
@@ -7,10 +10,10 @@
 
 #include "common/units.h"
 
-/* ---- the devices ---- */
+/* ---- choosing the fence device ---- */
 
-/* The first device (by name) of the lowest level from this one on that reaches the node, and has not done yet
- * all that it can. */
+/* Finds the node's lowest fence level, from `level` upwards, that still has work to do. Returns that
+ * level's first device by name, or NULL. */
 static const struct fence_device *level_from(const struct state *s, uint32_t node, uint64_t level)
 {
     const struct fence_device *best = NULL;
@@ -26,7 +29,8 @@ static const struct fence_device *level_from(const struct state *s, uint32_t nod
     return best;
 }
 
-/* N5: the same, of the levels whose OFF counts. An unverified plug may also belong to another host. */
+/* Like level_from(), but skips levels with an unverified device, whose plug may belong to another host
+ * (N5). */
 static const struct fence_device *verified_from(const struct state *s, uint32_t node, uint64_t level)
 {
     const struct fence_device *f = level_from(s, node, level);
@@ -37,7 +41,8 @@ static const struct fence_device *verified_from(const struct state *s, uint32_t 
     return f;
 }
 
-/* The first device of the try-th such level that reaches a node, round and round. */
+/* Chooses the fence level for attempt number `try`, cycling through the verified levels. Returns its first
+ * device, or NULL. *levels receives the number of verified levels. */
 static const struct fence_device *fence_pick(const struct state *s, uint32_t node, uint32_t try,
                                              unsigned *levels)
 {
@@ -53,7 +58,7 @@ static const struct fence_device *fence_pick(const struct state *s, uint32_t nod
     return f;
 }
 
-/* 'pdu1' and 'pdu2': the devices of f's level. */
+/* Lists f and the following devices of its level, as in "'pdu1' and 'pdu2'". */
 static const char *fence_names(const struct state *s, uint32_t node, const struct fence_device *f,
                                char out[TEXT_SIZE])
 {
@@ -66,10 +71,12 @@ static const char *fence_names(const struct state *s, uint32_t node, const struc
 }
 
 /*
- * Who runs the agent: the coordinator first, then the others in turn (its way to the BMC may be cut), those
- * that are still joining last: one may be joining for as long as this very node is not fenced (N1). Who
- * cannot write its journal would not learn of it, and the target, back again, would have to wait for its
- * word. Disks are cut off by who has them itself.
+ * Chooses the node that runs the fence agent, or returns 0. The coordinator tries first. The other nodes
+ * then take turns, because the coordinator may be unable to reach the BMC. Joining nodes come last, but
+ * are included because a node may stay joining until this target is fenced (N1).
+ *
+ * A node that cannot write its journal is skipped: it would not learn of the job, and a returning target
+ * would have to wait for its result. Only a node with access to the disks can run a disk fence agent.
  */
 uint32_t fence_executor(const struct decide *d, const struct fence_device *f, uint32_t target, uint32_t round)
 {
@@ -82,7 +89,7 @@ uint32_t fence_executor(const struct decide *d, const struct fence_device *f, ui
         }
         if (d->s->node[id].state != NODE_ONLINE) {
             if (d->s->node[id].inventory_term == d->s->term || core_ailment(d->w, id) != NULL) {
-                joining[m++] = id; /* else it has just come */
+                joining[m++] = id; /* skip a node that has only just joined */
             }
             continue;
         }
@@ -117,9 +124,9 @@ bool fence_is_spent(const struct state *s, const struct node *n)
     return n->fence_tries >= op_row(OP_FENCE)->tries * levels;
 }
 
-/* ---- off ---- */
+/* ---- fencing a lost node ---- */
 
-/* W2: nobody has to do anything. */
+/* Explains that the node's watchdog will reset it, so no fence device is needed (W2). */
 static void note_watchdog(struct decide *d, const struct node *n)
 {
     char parts[TEXT_SIZE / 2];
@@ -131,7 +138,8 @@ static void note_watchdog(struct decide *d, const struct node *n)
                 duration_text(core_takeover_ms(d->s, n)).text, parts);
 }
 
-/* It was lost with the quorum, or with all power, and may come back by itself. */
+/* Whether the node gets a grace period before fencing, because it disappeared when the whole cluster lost
+ * quorum or power. If so, records the reason for `explain`. */
 static bool may_return(struct decide *d, const struct node *n)
 {
     if (d->s->startup && n->loss < d->s->cold.index && d->s->level >= 2) {
@@ -146,7 +154,7 @@ static bool may_return(struct decide *d, const struct node *n)
     return true;
 }
 
-/* No device that switches its power is left to be tried: what its VMs wait for. */
+/* Explains what the node's VMs wait for when no fence device is left that can power the node off. */
 static void note_unfenced(struct decide *d, const struct node *n)
 {
     char why[TEXT_SIZE];
@@ -169,7 +177,7 @@ static void note_unfenced(struct decide *d, const struct node *n)
     }
 }
 
-/* It is under way, or has to wait. */
+/* Whether no new fence job may start now, because one is running or fencing is paused or delayed. */
 static bool fence_waits(struct decide *d, const struct node *n)
 {
     if (fence_runs(d->s, n->id)) {
@@ -179,7 +187,8 @@ static bool fence_waits(struct decide *d, const struct node *n)
     if (!n->fence_wanted && decide_paused(d)) {
         return true;
     }
-    if (n->fence_wait || (n->fence_wanted && fence_is_spent(d->s, n))) { /* the order is about to end */
+    /* An operator's fence with no attempts left is about to fail. */
+    if (n->fence_wait || (n->fence_wanted && fence_is_spent(d->s, n))) {
         decide_note(d, "%s; will retry automatically", n->error);
         return true;
     }
@@ -244,7 +253,7 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
         return ails;
     }
     if (n->armed_ms != 0) {
-        return NULL; /* W2: its watchdog resets it in time */
+        return NULL; /* the watchdog will reset the node in time (W2) */
     }
     if (state_fences_of(d->s, node) == 0) {
         return "the node is lost and has no fence device";
@@ -276,7 +285,7 @@ const char *decide_unheard_text(const struct decide *d, uint32_t node, char text
     return text;
 }
 
-/* ---- on or off? ---- */
+/* ---- querying the power status ---- */
 
 bool op_has_job(const struct state *s, uint64_t op)
 {
@@ -294,10 +303,10 @@ void fence_ask_status(struct decide *d, const struct op *o, const struct fence_d
     struct event *e;
 
     if (executor == 0 && decide_ready(d, target)) {
-        executor = target; /* a test where there is no other */
+        executor = target; /* no other node is available, so the target tests its own device */
     }
     if (executor == 0) {
-        return; /* nobody is ready yet */
+        return; /* no node is ready yet */
     }
     e = decide_emit(d, EV_JOB,
                     fence_cuts_disks(d->s, f)
@@ -328,7 +337,7 @@ const struct fence_device *fence_device_after(const struct state *s, uint32_t no
     return NULL;
 }
 
-/* ---- keys ---- */
+/* ---- reservation keys (D7) ---- */
 
 void decide_keys(struct decide *d, const struct node *n)
 {

@@ -1,4 +1,4 @@
-/* describe.c - each event in one line, for the log and the audit trail. */
+/* describe.c - describes each event in one line, for the log and the audit trail. */
 #include "core/fence/disk_fence.h"
 #include "core/core.h"
 #include "core/fence/fence.h"
@@ -53,8 +53,8 @@ static const char *node_name(const struct state *s, uint32_t id)
     return n != NULL ? n->name : "?";
 }
 
-/* What a job does, before the name of its subject. cli/recoveries/recoveries.c parses the rows of starts,
- * restores and fences, so these keep the job's word. */
+/* Returns the verb phrase that precedes a job's subject. Starts, restores and fences keep the job's own
+ * word, because cli/recoveries/recoveries.c parses their lines. */
 static const char *job_phrase(enum job_kind kind)
 {
     static const char *const phrases[JOB_KINDS] = {
@@ -159,7 +159,7 @@ static void describe_command(const struct state *s, const struct event *e, char 
     }
 }
 
-/* D7: it was not about a node's power. */
+/* Whether the job's fence device blocks disk access instead of cutting the power (D7). */
 static bool is_of_disks(const struct state *s, const struct job *j)
 {
     const struct fence_device *f = state_fence(s, j->subject);
@@ -167,13 +167,14 @@ static bool is_of_disks(const struct state *s, const struct job *j)
     return f != NULL && fence_cuts_disks(s, f);
 }
 
-/* Before it is applied, when its job is still known; else by its number. */
+/* Describes a job's result. If the job is no longer in the state, only its number is shown. */
 static void describe_result(const struct state *s, const struct event *e, char *out, size_t size)
 {
     const struct job *j = state_job(s, e->id);
     bool of_vm = j && job_row(j->kind)->subject == OF_VM;
-    bool power = j && j->kind == JOB_FENCE_STATUS && (e->num == 0 || e->num == 2); /* off is no failure */
-    bool absent = j && j->kind == JOB_VOLUME_LOOK && e->num == VOLUME_ABSENT;      /* nor is that */
+    /* "off" is not a failure. */
+    bool power = j && j->kind == JOB_FENCE_STATUS && (e->num == 0 || e->num == 2);
+    bool absent = j && j->kind == JOB_VOLUME_LOOK && e->num == VOLUME_ABSENT; /* not a failure */
     const char *text = power || absent ? NULL : e->text;
     char what[NAME_SIZE + 80], end[64] = "done";
 
@@ -215,7 +216,8 @@ static void describe_result(const struct state *s, const struct event *e, char *
     }
 }
 
-/* Its files have been copied then: nobody has changed it. */
+/* Whether the VM has no claim. A new definition then comes from an offline disk copy, not from a live
+ * change. */
 static bool is_off(const struct state *s, const char *name)
 {
     const struct vm *vm = state_vm(s, name);
@@ -241,7 +243,7 @@ static void describe_forced(const struct state *s, const struct event *e, char *
     }
 }
 
-/* What a timer has measured. */
+/* Describes what a timer of this kind was waiting for. */
 static const char *deadline_phrase(uint64_t kind)
 {
     static const char *const phrases[] = {
@@ -271,7 +273,7 @@ static const char *deadline_phrase(uint64_t kind)
     return kind < sizeof phrases / sizeof phrases[0] && phrases[kind] != NULL ? phrases[kind] : "no details";
 }
 
-/* What is done: operations, jobs, and times that are over. False: it is about something else. */
+/* Describes an event about an operation, a job or a timer. Returns false for any other event. */
 static bool describe_work(const struct state *s, const struct event *e, char *out, size_t size)
 {
     if (e->kind == EV_JOB) {
@@ -307,7 +309,7 @@ static bool describe_work(const struct state *s, const struct event *e, char *ou
     return true;
 }
 
-/* Its definition, or its files, are others. */
+/* Describes EV_VM_DISKS: the VM's definition was compared with the running VM, or updated to match it. */
 static void describe_disks(const struct state *s, const struct event *e, char *out, size_t size)
 {
     const char *restart = event_get(e, "restart");
@@ -474,7 +476,7 @@ static bool describe_node(const struct state *s, const struct event *e, char *ou
     return true;
 }
 
-/* A node has joined or left the cluster, or is about to. */
+/* Describes a change in a node's membership. Returns false for any other event. */
 static bool describe_member(const struct state *s, const struct event *e, char *out, size_t size)
 {
     static const char *const phrases[EV_COUNT] = {

@@ -1,18 +1,18 @@
 /*
  * explain.h - `clusterctl explain`: why a VM or a node is in its state.
  *
- * Each blocker and each verdict is stated once. That writes its lines of text and calls the listener, so the
- * text and the structure cannot disagree.
+ * A single call reports each blocker or verdict. It both writes the text and calls the listener, so the
+ * text and the structured output cannot disagree.
  */
 #ifndef CLUSTERD_CORE_EXPLAIN_H
 #define CLUSTERD_CORE_EXPLAIN_H
 
 #include "core/core.h"
 
-/* What a node is to a VM. */
+/* Whether a node has, or could take, the VM that is being explained. */
 enum node_verdict {
-    VERDICT_CURRENT,     /* the VM is there */
-    VERDICT_UNCONFIRMED, /* the VM may be there, and the node cannot confirm it */
+    VERDICT_CURRENT,     /* the VM is on this node */
+    VERDICT_UNCONFIRMED, /* the VM may be on this node, which cannot confirm it */
     VERDICT_POSSIBLE,    /* the node can take the VM */
     VERDICT_FAILED,      /* nothing excludes the node, but the VM recently failed there */
     VERDICT_EXCLUDED     /* the node cannot take the VM now */
@@ -28,10 +28,10 @@ struct verdict_reasons {
 /* All arguments are borrowed for the call. An empty hint or `waits` means none. */
 struct explain_listener {
     void (*blocker)(void *ctx, const char *reason, const char *hint);
-    /* Of a VM: once for each node. */
+    /* When explaining a VM: called once for each node. */
     void (*verdict)(void *ctx, const struct node *n, enum node_verdict verdict,
                     const struct verdict_reasons *reasons);
-    /* Of a node: once for each VM that it owns or may run. */
+    /* When explaining a node: called once for each VM that the node owns or may be running. */
     void (*vm)(void *ctx, const struct vm *vm, const char *waits);
 };
 
@@ -46,16 +46,19 @@ void explain_vm(const struct state *s, const struct world *w, const struct vm *v
 void explain_node(const struct state *s, const struct world *w, const struct node *n,
                   const struct explanation *e);
 
-/* A line that is only in the text. */
+/* Appends a line to the text, without calling the listener. */
 void explain_line(const struct explanation *e, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Something that holds the VM or node up. In the text, `label` precedes the reason. The hint may be empty. */
+/* Reports something that blocks the VM or node. In the text, `label` precedes the reason. The hint may be
+ * empty. */
 void explain_blocker(const struct explanation *e, const char *label, const char *reason, const char *hint);
 
-/* The hint for a lost node that only an operator can confirm to be off. False, and empty: it is not one. */
+/* If only an operator can confirm that this lost node is off, writes the hint and returns true. Otherwise
+ * clears the hint and returns false. */
 struct decide;
 bool explain_confirm_hint(const struct decide *d, const struct node *n, char hint[TEXT_SIZE]);
 
-/* The label of what the coordinator waits for. Released versions of clusterctl search the text for it. */
+/* The label of a line that says what the coordinator waits for. Released versions of clusterctl search for
+ * it. */
 #define EXPLAIN_WAITS "waits: "
 
 #endif

@@ -1,4 +1,4 @@
-/* explain_node.c - why a node is in its state, and what it holds up. */
+/* explain_node.c - explains why a node is in its state, and what its VMs are waiting for. */
 #include "core/explain/explain.h"
 
 #include "common/units.h"
@@ -18,7 +18,7 @@ static void explain_capacity(const struct explanation *e, const struct state *s,
     }
 }
 
-/* W2, N5 */
+/* Describes the node's watchdog (W2) and its unverified fence devices (N5). */
 static void explain_fencing(const struct explanation *e, const struct state *s, const struct node *n)
 {
     char text[TEXT_SIZE];

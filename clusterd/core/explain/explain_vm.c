@@ -1,4 +1,4 @@
-/* explain_vm.c - why a VM is where it is, what blocks it, and which nodes could take it. */
+/* explain_vm.c - explains why a VM is on its node, what blocks it, and which nodes could take it. */
 #include "core/explain/explain.h"
 #include "core/guest/guest.h"
 
@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define JUST_MS 600000 /* what failed before that says little about a node now */
+#define JUST_MS 600000 /* a failure older than this is not held against a node */
 
 static void explain_claims(const struct explanation *e, const struct decide *d, const struct vm *vm)
 {
@@ -48,7 +48,7 @@ static void explain_op(const struct explanation *e, const struct decide *d, cons
     }
 }
 
-/* What its owner has to know, and no rule of placement says. */
+/* Describes changes to the VM that take effect only after a restart. */
 static void explain_notes(const struct explanation *e, const struct vm *vm)
 {
     if (vm->next != NULL) {
@@ -60,7 +60,7 @@ static void explain_notes(const struct explanation *e, const struct vm *vm)
     }
 }
 
-/* A rule that is broken now stays so until the VM moves for another reason: nothing moves for it. */
+/* Lists the VM's placement rules. A violated rule is only reported: the cluster moves no VM to fix it. */
 static void explain_rules(const struct explanation *e, const struct decide *d, const struct vm *vm)
 {
     uint32_t where = vm_where(d->s, vm);
@@ -103,7 +103,7 @@ static void explain_guest(const struct explanation *e, const struct decide *d, c
     }
 }
 
-/* What it takes from its host; the list of nodes says which have it. */
+/* Describes the host resources that the VM depends on. The node verdicts show which nodes have them. */
 static void explain_host(const struct explanation *e, const struct vm *vm)
 {
     if (vm->tied[0] != '\0') {
@@ -116,15 +116,15 @@ static void explain_host(const struct explanation *e, const struct vm *vm)
 
 /* ---- a verdict for each node ---- */
 
-/* A move has failed on the node that the VM was to leave: that node refuses it only when it was to take it
- * back, after it was saved. */
+/* Whether the operation only failed to move the VM off this node, which says nothing against the node.
+ * This is false once the VM was saved, because the node may then have failed to restore it. */
 static bool is_failed_leave(const struct vm *vm, const struct op *o, uint32_t node)
 {
     return op_row(o->kind)->moves && o->from == node && vm->saved.tag < o->id;
 }
 
-/* Its last operation that was to bring it to this node and failed there, a moment ago or still at work; NULL:
- * none, or it has been there since, or is on its way there. */
+/* Returns the recent or running operation that failed to start the VM on this node or to migrate it there.
+ * Returns NULL if there is none, or if a later operation has used the node or is using it now. */
 static const struct op *failed_there(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = s->ops; i-- > 0;) {
@@ -148,8 +148,9 @@ static const struct op *failed_there(const struct state *s, const struct vm *vm,
     return NULL;
 }
 
-/* An operation keeps the reason of its last failure, which names the node; the history has all. What fails
- * between two nodes may be the other one's fault. */
+/* Describes the operation's failure on node n. An operation stores only its last error, so an earlier
+ * failure refers to the event history. A failed migration names both nodes, because either may be at
+ * fault. */
 static void say_failure(const struct state *s, const struct node *n, const struct op *o, char *out,
                         size_t size)
 {
@@ -183,7 +184,7 @@ static void add_reason(struct verdict_reasons *r, const char *text)
     }
 }
 
-/* For a node that the VM is not on. */
+/* Returns the verdict for a node that the VM is not on, and adds the reasons to r. */
 static enum node_verdict judge_other(const struct decide *d, const struct vm *vm, const struct node *n,
                                      struct verdict_reasons *r)
 {
@@ -194,7 +195,7 @@ static enum node_verdict judge_other(const struct decide *d, const struct vm *vm
 
     if (!place_fits(d, vm, n->id, &p, &soon, why)) {
         add_reason(r, why);
-        /* Placement stops at the first obstacle; a rule or a lack of capacity would be the next. */
+        /* place_fits() reports only the first obstacle, so also check the rules and the capacity. */
         if (n->state == NODE_ONLINE && place_barred(d->s, &d->used, vm, n->id, why) != BAR_NONE &&
             strcmp(why, r->text[0]) != 0) {
             add_reason(r, why);
@@ -251,9 +252,9 @@ static void explain_verdict(const struct explanation *e, const struct decide *d,
     }
 }
 
-/* ---- what blocks it ---- */
+/* ---- blockers ---- */
 
-/* H1 */
+/* Reports that the VM cannot start because it may be on an external host (H1). */
 static void explain_away(const struct explanation *e, const struct vm *vm)
 {
     char reason[2 * TEXT_SIZE], hint[TEXT_SIZE];
@@ -270,7 +271,7 @@ static void explain_away(const struct explanation *e, const struct vm *vm)
     explain_blocker(e, "", reason, hint);
 }
 
-/* H1, H2 */
+/* Describes the VM's replica, and any failover that prevents a start (H1, H2). */
 static void explain_replica(const struct explanation *e, const struct vm *vm)
 {
     const struct vm_replica *r = vm->replica;
@@ -300,7 +301,7 @@ static void explain_replica(const struct explanation *e, const struct vm *vm)
     }
 }
 
-/* The hint for a VM that may be on a node that cannot act. Otherwise `hint` stays as it is. */
+/* Writes a hint if the VM may be on a node that is not ready. Keeps an existing hint. */
 static void hint_of_node(const struct decide *d, const struct vm *vm, char hint[TEXT_SIZE])
 {
     for (unsigned i = 0; i < vm->claims && hint[0] == '\0'; i++) {
@@ -313,14 +314,14 @@ static void hint_of_node(const struct decide *d, const struct vm *vm, char hint[
     }
 }
 
-/* The VM is down, and its priority or its failures keep the cluster from restarting it. */
+/* Whether the VM is down, and its priority or its failures prevent an automatic restart. */
 static bool needs_manual_start(const struct vm *vm)
 {
     return vm->claims == 0 && vm->op == 0 && vm->wanted == WANT_RUNNING && vm->abroad == ABROAD_NO &&
            !vm_may_be_at_site(vm) && !vm_comes_back(vm);
 }
 
-/* A job is running on a healthy node: the VM waits for it, but is not blocked. */
+/* Whether the VM's job is running on a healthy node, so that the VM is waiting but not blocked. */
 static bool is_progressing(const struct decide *d, const struct vm *vm)
 {
     const struct job *j = vm->job != 0 ? state_job(d->s, vm->job) : NULL;
@@ -332,7 +333,7 @@ static void explain_waits(const struct explanation *e, struct decide *d, const s
 {
     char reason[TEXT_SIZE], hint[TEXT_SIZE];
 
-    drain_remedy(d, vm, hint); /* before decide_vm(), which takes capacity */
+    drain_remedy(d, vm, hint); /* must precede decide_vm(), which reserves capacity */
     decide_vm(d, vm);
     if (d->note[0] != '\0' && is_progressing(d, vm)) {
         explain_line(e, EXPLAIN_WAITS "%s", d->note);

@@ -89,7 +89,8 @@ uint32_t outlook_fence_ms(const struct state *s, const struct node *n)
     return ms != 0 ? ms : GUESS_FENCE_MS;
 }
 
-/* Nodes start starts_per_node VMs at a time, and volumes admit a number of starts in each BOOT_MS. */
+/* Simulated start queues. A node starts starts_per_node VMs at a time, and a volume allows a limited
+ * number of starts in each BOOT_MS interval. */
 struct queues {
     uint64_t work_ms[NODES_MAX + 1];
     unsigned starts[NODES_MAX + 1];
@@ -169,7 +170,8 @@ int outlook_if_lost(struct state *copy, const struct world *w, uint32_t node, ui
     d.all = true;
     (void)place_plan(&d, lost, n);
     d.rc = lost == NULL || q.on_volume == NULL ? RC_NO_MEMORY : d.rc;
-    for (unsigned unit = 1; unit <= d.units + 1 && d.rc == 0; unit++) { /* last those that are in no unit */
+    for (unsigned unit = 1; unit <= d.units + 1 && d.rc == 0;
+         unit++) { /* the last pass handles the VMs that are in no unit */
         for (unsigned i = 0; i < n; i++) {
             struct vm_failover f = {.vm = lost[i]};
 

@@ -1,38 +1,39 @@
-/* outlook.h - what placement would do: `explain vm --where` and `explain node --if-lost`. */
+/* outlook.h - predicts placement decisions for `explain vm --where` and `explain node --if-lost`. */
 #ifndef CLUSTERD_CORE_OUTLOOK_H
 #define CLUSTERD_CORE_OUTLOOK_H
 
 #include "core/placement/rating.h"
 
-#define RANKS_WITH_SPARE                                                                                     \
-    8 /* the failover capacity is computed for the best nodes only, because that is slow */
+#define RANKS_WITH_SPARE 8 /* failover capacity is slow to compute, so only this many nodes get it */
 
 struct node_rank {
     uint32_t node;
-    unsigned rank; /* from 1; 0: the VM is there, or the node cannot take it */
+    unsigned rank; /* 1 is best; 0: the VM is on the node, or the node cannot take it */
     struct rating rating;
-    int spare_nodes; /* how many nodes could fail with the VM there; -1: not computed */
+    int spare_nodes; /* node failures tolerated with the VM on this node; -1: not computed */
     char remark[TEXT_SIZE];
 };
 
-/* Fills a row for each node: the VM's own, then the candidates from the best, then the others. Returns their
- * number. */
+/* Fills one row for each node: first the VM's current nodes, then the candidates in order of preference,
+ * then the excluded nodes. Returns the number of rows. */
 unsigned outlook_where(const struct state *s, const struct world *w, const struct vm *vm,
                        struct node_rank out[NODES_MAX]);
 
 struct vm_failover {
     const struct vm *vm;
-    uint32_t to;      /* 0: it stays down */
-    uint32_t down_ms; /* from the failure until its QEMU runs; the guest's boot is additional */
-    bool measured;    /* its start time is, rather than guessed */
+    uint32_t to;      /* the node that restarts the VM; 0: the VM stays down */
+    uint32_t down_ms; /* from the failure until QEMU runs, excluding the guest's boot */
+    bool measured;    /* the VM's start time was measured, not guessed */
     char why[TEXT_SIZE];
 };
 
 #define FENCE_NEVER UINT32_MAX
-/* From the detection of the node's loss until its VMs may start; FENCE_NEVER: that needs an operator. */
+/* Returns the time from detecting the node's loss until its VMs may start elsewhere, or FENCE_NEVER if an
+ * operator would have to confirm that the node is off. */
 uint32_t outlook_fence_ms(const struct state *s, const struct node *n);
-/* Calls cb for each VM of the node, in the order of their starts. `copy` is changed as if the node were
- * fenced. first_ms: when the first VM may start. Returns 0 or RC_NO_MEMORY. */
+/* Simulates the loss of the node, and calls cb for each of its VMs in start order. `copy` must be a
+ * scratch state, because the node is fenced in it. first_ms is when the first VM may start. Returns 0 or
+ * RC_NO_MEMORY. */
 int outlook_if_lost(struct state *copy, const struct world *w, uint32_t node, uint32_t first_ms,
                     void (*cb)(void *ctx, const struct vm_failover *f), void *ctx);
 

@@ -31,7 +31,7 @@ uint64_t field_number(const struct field *f, const void *object)
                                      : *(const uint64_t *)at;
 }
 
-/* The choice after this one in "a|b|c"; "" at the end. */
+/* Returns the next choice in "a|b|c", or "" at the end. */
 static const char *next_choice(const char *choice)
 {
     choice += strcspn(choice, "|");
@@ -114,7 +114,8 @@ void fields_apply(const struct object_type *type, const char *command, const str
 {
     EACH_FIELD(type, f)
     {
-        /* S5: below its level a field is ignored and not rejected, because older nodes ignore it, too. */
+        /* Below its feature level, a field is ignored rather than rejected, because older nodes ignore it
+         * too (S5). */
         if ((f->use & IN_EVENT) != 0 && f->level <= level && field_is_argument(type, f, command)) {
             set_field(f, event_get(e, f->arg.key), object);
         }

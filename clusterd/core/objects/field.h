@@ -24,9 +24,10 @@ struct codec;
 
 enum field_storage { STORED_NOT, STORED_BOOL, STORED_32, STORED_64, STORED_TEXT };
 
-/* Where the generic code handles a field. Elsewhere it is absent, or the type's own code handles it. */
+/* The places where generic code handles a field. Elsewhere the field is absent, or handled by the type's
+ * own code. */
 enum field_use {
-    IN_EVENT = 1, /* from the request into the event, and from there into the object, under arg.key */
+    IN_EVENT = 1, /* copied from the request to the event, then to the object, under arg.key */
     IN_JSON = 2,
     IN_CONFIG = 4,
     SETTING = IN_EVENT | IN_JSON | IN_CONFIG
@@ -36,16 +37,16 @@ struct field {
     /* These three come from MEMBER(). */
     enum field_storage storage;
     uint32_t offset, size;
-    unsigned level; /* the feature level that added it (A13); 0: as old as its type */
-    unsigned range; /* of an enum, a count or a node id: a stored value must be below this; 0: any */
+    unsigned level; /* the feature level that added the field (A13); 0: as old as its type */
+    unsigned range; /* exclusive upper bound of a stored enum, count or node ID; 0: none */
     void (*codec)(struct codec *c, void *object); /* instead of MEMBER(), for lists and nested structures */
 
-    unsigned use;        /* enum field_use */
-    const char *name;    /* in JSON and XML; NULL: arg.key */
-    const char *element; /* of a list in a configuration: the XML element of each item */
-    const char *command; /* that has it as an argument; NULL: the type's */
-    uint64_t min, max;   /* a request is refused outside of these: a number, or a text's length; 0, 0: any */
-    struct command_arg arg; /* its type also selects the form in JSON */
+    unsigned use;           /* enum field_use */
+    const char *name;       /* in JSON and XML; NULL: arg.key */
+    const char *element;    /* for a list: the XML element of each item in a configuration */
+    const char *command;    /* the command that takes this field; NULL: the type's command */
+    uint64_t min, max;      /* allowed range of a number or a text's length; 0, 0: no limit */
+    struct command_arg arg; /* arg.type also selects the JSON representation */
 };
 
 /* The member of `struct type` that holds a field. An unsupported C type does not compile. */
@@ -58,7 +59,7 @@ struct field {
 /* clang-format on */
 
 struct object_type {
-    const char *command; /* that creates one: "network add" */
+    const char *command; /* the command that creates such an object, as in "network add" */
     const struct field *field;
     size_t fields;
 };
@@ -72,21 +73,21 @@ extern const struct object_type network_type, volume_type, fence_type, alert_typ
 const char *field_name(const struct field *f);
 /* True if the field is an argument of the command. */
 bool field_is_argument(const struct object_type *type, const struct field *f, const char *command);
-/* True for a plain number, but not for a flag, words or nodes that are stored as one. */
+/* True for a plain number; false for a flag, or for choices or nodes that are stored as a number. */
 bool field_is_number(const struct field *f);
-/* The value of a field that is not a text. */
+/* Returns the value of a numeric or boolean field. */
 uint64_t field_number(const struct field *f, const void *object);
 
 /*
- * A field of type ARG_WORD that is stored as a number holds the index of one of its choices; with arg.many it
- * holds one bit for each. This returns the bits of "a,b", or 0 if a word is not among the choices.
+ * Converts a list such as "a,b" to a bit mask of `choices`, or returns 0 if a word is not among them. A
+ * numeric ARG_WORD field stores this mask if arg.many is set, and otherwise the index of its one choice.
  */
 uint32_t choices_parse(const char *choices, const char *words);
-/* The reverse. */
+/* Converts a bit mask of `choices` to a comma-separated list. */
 void choices_text(const char *choices, uint32_t bits, char out[TEXT_SIZE]);
 
-/* Sets the IN_EVENT fields of a command from its event; those that the event lacks become 0 or empty. It
- * validates nothing. level: the cluster's. */
+/* Sets the IN_EVENT fields of a command from its event, without validation. Fields that the event lacks
+ * become 0 or empty. `level` is the cluster's feature level. */
 void fields_apply(const struct object_type *type, const char *command, const struct event *e, unsigned level,
                   void *object);
 

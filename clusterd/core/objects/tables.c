@@ -76,7 +76,7 @@ static void c_node_losses(struct codec *c, void *object)
     }
 }
 
-/* ---- the tables: a row's first line is the field, and the next ones are its argument ---- */
+/* ---- the tables: each row describes a field, and then its command-line argument ---- */
 
 /* clang-format off */
 
@@ -108,7 +108,7 @@ static const struct field volume_fields[] = {
              .key = "type", .dflt = "directory", .needed = IN_REQUEST,
              .help = "directory (shared files, the default), device (block devices), network (network "
                      "disks) or exclusive (mounted on one node at a time)"}},
-    /* Not a field: its values go among the words, which become `agents`. */
+    /* Not a stored field: the option's values are merged with the positional arguments into `agents`. */
     {.arg = {.option = "agent", .value = "AGENT", .type = ARG_TEXT, .among = true,
              .help = "OCF agent that mounts the volume, followed by its parameters: "
                      "ocf:heartbeat:Filesystem fstype=xfs"}},
@@ -130,7 +130,7 @@ static const struct field volume_fields[] = {
     {MEMBER(volume, removing)},
     {MEMBER(volume, error)},
     {MEMBER(volume, failed), .level = 2},
-    {MEMBER(volume, limit), .level = 4, .use = IN_JSON | IN_CONFIG, .name = "limit"}, /* by `volume set` */
+    {MEMBER(volume, limit), .level = 4, .use = IN_JSON | IN_CONFIG, .name = "limit"}, /* set by `volume set` */
     {MEMBER(volume, copy_rate), .level = 4},
     {MEMBER(volume, drains_to), .level = 4},
     {MEMBER(volume, drain_limit), .level = 4},
@@ -181,7 +181,7 @@ static const struct field fence_fields[] = {
     {MEMBER(fence_device, nodes), .use = SETTING, .element = "node",
      .arg = {.option = "nodes", .value = "NODE,…", .type = ARG_NODES, .key = "nodes", .needed = ALWAYS,
              .help = "the nodes that the device can fence"}},
-    {MEMBER(fence_device, level), .use = IN_JSON | IN_CONFIG, /* the event has it as its num */
+    {MEMBER(fence_device, level), .use = IN_JSON | IN_CONFIG, /* passed in the event's num */
      .arg = {.option = "level", .value = "L", .type = ARG_NUMBER, .key = "level",
              .help = "fencing level, 1 to 9 (default: 1); lower levels are tried first, and all devices of "
                      "a level are used together"}},
@@ -234,7 +234,7 @@ static const struct field rule_fields[] = {
     {MEMBER(rule, kind), .range = RULE_KINDS, .use = IN_JSON | IN_CONFIG,
      .arg = {.word = "apart VM VM…|together VM VM…|guests VM VM…|owners VM", .type = ARG_WORD,
              .choices = "apart|together|owners|guests", .key = "kind", .needed = ALWAYS}},
-    {.use = IN_CONFIG, .element = "vm", /* codec/state.c stores their names after the rule */
+    {.use = IN_CONFIG, .element = "vm", /* codec/state.c stores the VM names after the rule */
      .arg = {.word = "", .type = ARG_VMS, .many = true, .key = "vms", .needed = ALWAYS}},
     {MEMBER(rule, possible), .use = SETTING, .element = "possible",
      .arg = {.option = "possible", .value = "NODE,…", .type = ARG_NODES, .key = "possible",
@@ -278,7 +278,7 @@ static const struct field site_fields[] = {
 };
 const struct object_type site_type = {"site add", site_fields, sizeof site_fields / sizeof site_fields[0]};
 
-/* IN_JSON: in `node show`. */
+/* The IN_JSON fields appear in `node show`. */
 static const struct field node_fields[] = {
     {MEMBER(node, name)},
     {MEMBER(node, state), .range = NODE_STATES},

@@ -73,7 +73,7 @@ static void c_definition(struct codec *c, void *object)
     c_networks(c, &vm->networks, &vm->network);
 }
 
-/* C1: the nodes where it may exist. */
+/* Codes the VM's claims: the nodes where it may exist (C1). */
 static void c_claims(struct codec *c, void *object)
 {
     struct vm *vm = object;
@@ -105,7 +105,8 @@ static void c_claims(struct codec *c, void *object)
     c_u64(c, &vm->unseen);
 }
 
-/* Stores whether a structure exists. Returns it, newly allocated when reading; NULL if it does not exist. */
+/* Codes whether an optional structure exists. Returns the structure, newly allocated when decoding, or
+ * NULL. */
 static void *c_optional(struct codec *c, void *structure, size_t size)
 {
     bool exists = structure != NULL;
@@ -137,7 +138,7 @@ static void c_next(struct codec *c, void *object)
     }
 }
 
-/* By node, those that have any. */
+/* Codes the per-node checksums of the VM's host-local files, omitting nodes that have none. */
 static void c_files(struct codec *c, void *object)
 {
     struct vm *vm = object;
@@ -255,7 +256,7 @@ static void c_image_record(struct codec *c, void *object)
 
 /* clang-format off */
 
-/* IN_JSON: in `vm show`. */
+/* The IN_JSON fields appear in `vm show`. */
 static const struct field vm_fields[] = {
     {MEMBER(vm, name)},
     {MEMBER(vm, uuid)},
@@ -349,7 +350,8 @@ static const struct field vm_fields[] = {
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 
-/* Its arguments are in commands/table.c, because `replica add` and `replica set` describe them differently. */
+/* The replica's arguments are in commands/table.c, because `replica add` and `replica set` describe them
+ * differently. */
 static const struct field replica_fields[] = {
     {MEMBER(vm_replica, site), .use = IN_JSON | IN_CONFIG, .name = "site"},
     {MEMBER(vm_replica, disks), .use = IN_CONFIG, .name = "disks"},
