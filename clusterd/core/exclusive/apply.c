@@ -1,4 +1,7 @@
-/* apply.c - a file system is mounted on one node at a time: what guards that (D5, C1). */
+/*
+ * apply.c - checks and records the jobs of exclusive volumes, so that only one node mounts such a volume
+ * at a time (D5, C1).
+ */
 #include "core/storage_move/copy.h"
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
@@ -65,7 +68,7 @@ int check_exclusive_job(struct apply *a, const struct volume *v)
     switch (a->e->num) {
     case JOB_VOLUME_START:
         return check_start(a, v);
-    case JOB_VOLUME_STOP: /* its agents may end whatever has a file open there */
+    case JOB_VOLUME_STOP: /* the OCF agents may kill any process that has a file open there */
         return user != NULL
                    ? reject(a, RC_REFUSED, "VM '%s' may still be using volume '%s' on node '%s' (D5)",
                             user->name, v->name, a->s->node[a->e->node].name)
@@ -120,10 +123,11 @@ static void is_unmounted(struct volume *v, uint32_t node)
     v->held &= others;
     v->unsure &= others;
     v->online &= others;
-    v->wait &= others | v->failed; /* where it could not be mounted that is tried again after a pause */
+    v->wait &= others | v->failed; /* keep the retry delay where the mount failed */
 }
 
-/* A check without a result is repeated, unless the volume has to leave the node anyway. */
+/* Whether to repeat a status check that gave no result. This is pointless if the volume must leave the
+ * node. */
 static bool is_checked_again(const struct apply *a, const struct volume *v, const struct job *j)
 {
     return a->s->level >= 7 && j->kind == JOB_VOLUME_LOOK && !v->removing &&
@@ -147,7 +151,7 @@ void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
     } else if (code == 0) {
         is_mounted(a, v, j->node);
     } else {
-        v->failed |= is_checked_again(a, v, j) ? 0 : bit; /* where it has failed, it is unmounted next */
+        v->failed |= is_checked_again(a, v, j) ? 0 : bit; /* a failed volume is unmounted next */
         v->wait |= bit;
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, why);

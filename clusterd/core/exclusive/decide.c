@@ -1,4 +1,4 @@
-/* decide.c - which node mounts a file system that only one may mount at a time (D5). */
+/* decide.c - decides which node mounts an exclusive volume, and when to unmount it (D5). */
 #include "core/fence/disk_fence.h"
 #include "core/exclusive/exclusive_move.h"
 #include "core/op/op.h"
@@ -7,14 +7,15 @@
 
 #include <string.h>
 
-/* ---- where its VMs can be together ---- */
+/* ---- choosing a node for all of the volume's VMs ---- */
 
 static bool is_to_run(const struct vm *vm, const struct volume *v)
 {
     return vm_is_on(vm, v) && vm->wanted == WANT_RUNNING;
 }
 
-/* How many of its VMs can be there, and have room beside each other. */
+/* Returns how many of the volume's VMs fit on the node together. Counts only VMs that should be running;
+ * *all receives their total. */
 static unsigned fitting(const struct decide *d, const struct volume *v, uint32_t node, unsigned *all)
 {
     uint64_t mib = place_free_mib(d, node);
@@ -41,7 +42,8 @@ static unsigned fitting(const struct decide *d, const struct volume *v, uint32_t
     return n;
 }
 
-/* The node that can take most of them, then the one with most memory free; 0: none can mount it. */
+/* Returns the node that fits the most of the volume's VMs, with free memory breaking ties, or 0 if `nodes`
+ * is empty. Avoids unstable nodes and those where the volume failed. *most of *all VMs fit on that node. */
 static uint32_t best_node(const struct decide *d, const struct volume *v, node_set nodes, unsigned *most,
                           unsigned *all)
 {
@@ -62,9 +64,9 @@ static uint32_t best_node(const struct decide *d, const struct volume *v, node_s
     return best;
 }
 
-/* ---- its VMs leave a node that is being drained, and it goes with them ---- */
+/* ---- moving the volume and its VMs off a draining node ---- */
 
-/* It is off already, or can be saved or shut down. */
+/* Whether the VM does not block the drain: it is off or already leaving, or can be saved or shut down. */
 static bool can_leave(const struct state *s, const struct vm *vm, const struct op *drain)
 {
     const struct op *o = state_op(s, vm->op);
@@ -78,7 +80,8 @@ static bool can_leave(const struct state *s, const struct vm *vm, const struct o
             (vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && vm_moves_saved(s, vm)));
 }
 
-/* The node that it is to leave with all its VMs; 0: it stays. stays: one of them that does; may be NULL. */
+/* Returns the draining node that the volume can leave with all its VMs, or 0. If a VM cannot leave, *stays
+ * is set to that VM; `stays` may be NULL. */
 static uint32_t leaves_from(const struct decide *d, const struct volume *v, const struct vm **stays)
 {
     uint32_t from = v->online != 0 ? (uint32_t)__builtin_ctzll(v->online) + 1 : 0;
@@ -100,7 +103,8 @@ static uint32_t leaves_from(const struct decide *d, const struct volume *v, cons
     return from;
 }
 
-/* The node that has a place for all of them. What was decided for the first counts for the others. */
+/* Returns the node that can take all of the volume's VMs, or 0. Once a node is reserved for one of the
+ * VMs, the others go there too. */
 static uint32_t goes_to(const struct decide *d, const struct volume *v, uint32_t from)
 {
     unsigned most, all;
@@ -118,7 +122,8 @@ static uint32_t goes_to(const struct decide *d, const struct volume *v, uint32_t
     return most == all ? to : 0;
 }
 
-/* A volume of its group has yet to reach the node that the group is moving to. *to: that node. */
+/* Returns a volume of v's group that has not yet reached the group's destination, or NULL. *to receives
+ * the destination, or 0. */
 static const struct volume *in_transit(const struct decide *d, const struct volume *v, uint32_t *to)
 {
     struct volume_group g;
@@ -137,7 +142,7 @@ node_set exclusive_offers(const struct decide *d, const struct vm *vm, const str
     if (from != 0 && (o == NULL || o->parent == d->s->node[from].op)) {
         return to != 0 ? v->online | NODE_BIT(to) : v->online;
     }
-    if (vm->claims == 0 && vm->wanted == WANT_RUNNING) { /* a start must not hold the volume back */
+    if (vm->claims == 0 && vm->wanted == WANT_RUNNING) { /* a start on the old node would block the move */
         return in_transit(d, v, &to) != NULL ? 0 : v->online;
     }
     return v->online | exclusive_targets(d, vm, v);
@@ -150,7 +155,8 @@ void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node
     uint32_t to;
     const struct volume *moving = in_transit(d, v, &to);
     uint32_t holder = node_set_first(moving != NULL ? moving->held : v->held);
-    bool answers = holder == 0 || decide_unheard(d, holder) == NULL; /* L2 */
+    /* Do not wait for a node that may never report (L2). */
+    bool answers = holder == 0 || decide_unheard(d, holder) == NULL;
     const struct vm *stays = NULL;
 
     *soon |= moving != NULL && answers;
@@ -178,7 +184,7 @@ void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node
     }
 }
 
-/* ---- the next step ---- */
+/* ---- scheduling mounts and unmounts ---- */
 
 static void emit(struct decide *d, const struct volume *v, enum job_kind kind, uint32_t node, const char *why)
 {
@@ -191,7 +197,8 @@ static void emit(struct decide *d, const struct volume *v, enum job_kind kind, u
     }
 }
 
-/* A node whose libvirt does not answer may join for long: it says what is mounted there all the same. */
+/* Whether the node can report if the volume is mounted. This includes a joining node, which may stay in
+ * that state for a long time if its libvirt does not respond. */
 static bool can_tell(const struct decide *d, uint32_t node)
 {
     const struct node *n = &d->s->node[node];
@@ -200,12 +207,13 @@ static bool can_tell(const struct decide *d, uint32_t node)
            (d->w->present & ~d->w->unstored & NODE_BIT(node)) != 0;
 }
 
-/* What has begun to be stopped is stopped until that is confirmed; what has failed is stopped at once. */
+/* Handles a node that may have the volume mounted, but does not have it online. Repeats an unconfirmed
+ * unmount, and unmounts a failed volume immediately. Otherwise checks whether the volume is mounted. */
 static void clear_up(struct decide *d, const struct volume *v, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
     bool unsure = (v->unsure & bit) != 0, ready = decide_ready(d, node);
-    bool failed = (v->failed & bit) != 0 && ready; /* who cannot stop it can say that it is not mounted */
+    bool failed = (v->failed & bit) != 0 && ready; /* a node that is not ready can only check the mount */
     bool stop = (unsure || failed) && exclusive_user(d->s, v, node) == NULL;
 
     if ((v->wait & bit) != 0 && (!stop || unsure)) {
@@ -222,7 +230,7 @@ static void clear_up(struct decide *d, const struct volume *v, uint32_t node)
     }
 }
 
-/* The nodes where a volume of the group could not be mounted, and where one is or may be. */
+/* Collects the nodes where a volume of the group failed to mount, and those that may have one mounted. */
 static void survey(const struct volume_group *g, node_set *failed, node_set *held)
 {
     *failed = *held = 0;
@@ -232,7 +240,8 @@ static void survey(const struct volume_group *g, node_set *failed, node_set *hel
     }
 }
 
-/* Why the volume leaves the node for the sake of its VMs. The volumes of a group leave together. */
+/* Returns why the volume must leave the node because of its VMs, or NULL. A group's volumes leave
+ * together. */
 static const char *why_leave(const struct decide *d, const struct volume *v, uint32_t node)
 {
     uint32_t to = exclusive_destination(d, v);
@@ -256,7 +265,7 @@ static const char *why_leave(const struct decide *d, const struct volume *v, uin
                : NULL;
 }
 
-/* It is mounted there, and is not to be. */
+/* Returns why the volume must be unmounted on the node, or NULL if it stays. */
 static const char *why_unmount(const struct decide *d, const struct volume *v, uint32_t node)
 {
     const struct op *drain = decide_node_op(d, node, OP_DRAIN);
@@ -269,14 +278,14 @@ static const char *why_unmount(const struct decide *d, const struct volume *v, u
         return "the volume is being removed";
     }
     if (exclusive_destination(d, v) == node) {
-        return NULL; /* D13: a VM on placeholders cannot leave before it has resumed */
+        return NULL; /* a VM on placeholders cannot leave before it has resumed (D13) */
     }
     return d->s->node[node].mode != MODE_ACTIVE && (drain == NULL || goes_down || d->open != 0)
                ? "the node is being drained, and no VM on it uses the volume any longer"
                : why_leave(d, v, node);
 }
 
-/* Of these nodes, those that keep the volume with the others of its group. */
+/* Narrows `nodes`, where possible, to those that keep the volume together with the rest of its group. */
 static node_set beside_group(const struct decide *d, const struct volume *v, node_set nodes)
 {
     struct volume_group g;

@@ -1,10 +1,10 @@
 /*
- * exclusive.h - file systems that one node mounts at a time (D5): `volume add --type exclusive`.
+ * exclusive.h - exclusive volumes: file systems that only one node may mount at a time (D5).
  *
- * Mounted twice, such a file system is destroyed. So it has claims, as a VM has (C1): volume.held are the
- * nodes where it may be mounted. A node enters them before any agent runs, and leaves them when its agents
- * have stopped and say so, or when it was fenced. Its VMs run where it is mounted, and leave that node
- * together.
+ * Mounting such a file system twice destroys it. The volume therefore has claims, like a VM (C1):
+ * volume.held is the set of nodes where it may be mounted. A node is added to the set before any agent
+ * runs there. It is removed when its agents confirm the unmount, or when it is fenced. The volume's VMs
+ * run on the node that has mounted it, and leave that node together.
  */
 #ifndef CLUSTERD_CORE_EXCLUSIVE_H
 #define CLUSTERD_CORE_EXCLUSIVE_H
@@ -12,39 +12,40 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-/* ---- apply/exclusive.c ---- */
+/* ---- exclusive/apply.c ---- */
 
-/* C1, D5: each node that is there may have the new volume mounted already, until it has said that it has not.
- */
+/* Gives every node that is not offline a claim on a new volume, because any of them may already have it
+ * mounted (C1, D5). */
 void exclusive_added(const struct state *s, struct volume *v);
-/* A VM that may use the volume on that node, or whose files an agent is at work on there; NULL: none. */
+/* Returns a VM that may be using the volume on that node, directly or through an agent's job, or NULL. */
 const struct vm *exclusive_user(const struct state *s, const struct volume *v, uint32_t node);
-/* The first volume with files of the VM that only one node mounts; NULL: none. */
+/* Returns the first exclusive volume that holds a file of the VM, or NULL. */
 const struct volume *vm_exclusive(const struct state *s, const struct vm *vm);
-/* Refuses a job for it that could mount it twice, or take it away from a VM. */
+/* Rejects a volume job that could mount the volume twice, or unmount it while a VM uses it. */
 int check_exclusive_job(struct apply *a, const struct volume *v);
 /* An unmount on that node has no confirmed result. Only another unmount releases the claim, so the node may
  * repeat it without an inventory of this term (for example, while its libvirt does not answer). */
 bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uint32_t node);
-/* That job is in flight from now on. */
+/* Updates the volume's claims when one of its jobs begins. */
 void exclusive_begins(struct volume *v, enum job_kind kind, uint32_t node);
-/* What came of one. */
+/* Applies the result, or the timeout, of a volume job. */
 void exclusive_result(struct apply *a, struct volume *v, const struct job *j);
-/* Refuses to bring up a VM where such a volume of it is not mounted. */
+/* Rejects running the VM on a node that has not mounted all of the VM's exclusive volumes. */
 int check_mounted(struct apply *a, const struct vm *vm, uint32_t node);
-/* The node is there, and has not said what is mounted. */
+/* Gives a joining node a claim on every exclusive volume, until it reports what it has mounted. */
 void exclusive_node_up(struct state *s, uint32_t node);
-/* All that ran there is gone: it was fenced, has booted anew, or has left in order. */
+/* Releases the volume claims of a node that was fenced, has rebooted or has left cleanly. */
 void exclusive_node_down(struct state *s, uint32_t node);
 
-/* ---- decide/exclusive.c ---- */
+/* ---- exclusive/decide.c ---- */
 
-/* The next step to have it mounted on one node, or nowhere. */
+/* Schedules the next job to get the volume mounted on exactly one node, or unmounted if it is being
+ * removed. */
 void decide_exclusive(struct decide *d, const struct volume *v);
-/* The nodes where the VM can use it: where it is mounted, or, while all that use it leave that node, the one
- * that it goes to with them. */
+/* Returns the nodes where the VM can use the volume: the node that has mounted it, and those that the
+ * volume can move to together with its VMs. */
 node_set exclusive_offers(const struct decide *d, const struct vm *vm, const struct volume *v);
-/* Why the VM cannot use it there. *soon: that may pass by itself. */
+/* Writes why a VM cannot use the volume on that node. Sets *soon if the obstacle may be temporary. */
 void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node, bool *soon,
                    char why[TEXT_SIZE]);
 

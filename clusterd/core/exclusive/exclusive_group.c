@@ -102,7 +102,7 @@ const struct op *vm_migration(const struct state *s, const struct vm *vm)
     return o != NULL && op_row(o->kind)->moves ? o : NULL;
 }
 
-/* D4: its disks have left the group, but it still has firmware state open there. */
+/* Whether the VM's disks have left the group, but its firmware state is still open there (D4). */
 static bool has_files_left_on(const struct state *s, const struct volume_group *g, const struct vm *vm,
                               uint32_t node)
 {
@@ -165,7 +165,7 @@ static bool has_exclusive_firmware(const struct state *s, const struct vm *vm)
     return false;
 }
 
-/* Completes the sentence "VM 'NAME' …"; NULL: it can migrate live. */
+/* Returns why the VM cannot migrate live, as the end of the sentence "VM 'NAME' …", or NULL. */
 static const char *obstacle(const struct state *s, const struct vm *vm, enum migration_mode mode)
 {
     if (has_exclusive_firmware(s, vm)) {

@@ -26,71 +26,76 @@ struct volume_group {
     unsigned volumes;
 };
 
-/* v may be NULL: the group is empty then. */
+/* Fills g with v and all exclusive volumes that share a VM with it, transitively. NULL gives an empty
+ * group. */
 void volume_group_of(const struct state *s, const struct volume *v, struct volume_group *g);
 bool volume_group_has(const struct volume_group *g, const struct vm *vm);
-/* A volume of the group that is not mounted on the node; NULL: all are. */
+/* Returns a volume of the group that is not mounted on the node, or NULL. */
 const struct volume *volume_group_missing(const struct volume_group *g, uint32_t node);
-/* The VM first, then all that share an exclusive volume or a 'together' rule with it, transitively. */
+/* Lists the VM, then all VMs that share an exclusive volume or a 'together' rule with it, transitively.
+ * Returns their number. */
 unsigned exclusive_companions(const struct state *s, struct vm *vm, struct vm *out[RULE_VMS_MAX]);
-/* The VM's unfinished live or quick migration; NULL: it has none. */
+/* Returns the VM's unfinished migration, or NULL. */
 const struct op *vm_migration(const struct state *s, const struct vm *vm);
-/* A VM of the group that exists on the node and is not migrating away from it; NULL: there is none. */
+/* Returns a VM of the group that exists on the node and is not migrating away, or NULL. */
 const struct vm *volume_group_stayer(const struct state *s, const struct volume_group *g, uint32_t node);
-/* D13: its only copy has arrived by live migration, and has not been seen running on its real images. */
+/* Whether the VM's only copy arrived by live migration and has not yet run on its real images (D13). */
 bool vm_is_on_placeholders(const struct vm *vm);
-/* Whether the VM's exclusive volume cannot move by live migration. why may be NULL. */
+/* Returns true, with the reason in `why`, if the VM's exclusive volume cannot move by live migration.
+ * `why` may be NULL. */
 bool exclusive_bars_live(const struct state *s, const struct vm *vm, enum migration_mode mode, char *why);
-/* The VM's live migration should be aborted: another VM stays behind, and none has arrived yet. */
+/* Whether to abort the VM's live migration, because another VM stays behind and no VM has arrived yet. */
 bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32_t source);
 
-/* ---- apply/exclusive_move.c ---- */
+/* ---- move_apply.c ---- */
 
 /* Rejects `vm migrate` for a running VM whose exclusive volume cannot move as requested. */
 int exclusive_check_command(struct apply *a, const struct vm *vm, enum migration_mode mode);
-/* The event is a command or a job that takes the VM's exclusive volumes along to its target. */
+/* Whether the event is a command or job that moves the VM's exclusive volumes along with the VM. */
 bool exclusive_comes_along(const struct apply *a, const struct vm *vm);
-/* D13: rejects a job that would run a VM on placeholders, or leave it there without a way out. */
+/* Rejects a job that would run a VM on placeholders, or leave it stuck on them (D13). */
 int placeholders_check_job(struct apply *a, const struct vm *vm, enum job_kind kind);
 void placeholders_job_begins(const struct apply *a, struct vm *vm, enum job_kind kind);
-/* The op_driver's `cancel` of a live migration. */
+/* Rejects cancelling a live migration whose VM is on placeholders. Used as the op_driver's `cancel`. */
 int placeholders_refuse_cancel(struct apply *a, struct op *o);
 /* Records a failed mount in the migrations that wait for it. */
 void exclusive_mount_failed(struct apply *a, const struct volume *v, uint32_t node);
 
-/* ---- decide/exclusive_move.c: where the volume goes ---- */
+/* ---- move_decide.c: the volume's destination ---- */
 
-/* Some VM is migrating, or is on placeholders. */
+/* Whether any VM with an exclusive volume is migrating or on placeholders. */
 bool exclusive_may_be_moving(const struct state *s);
-/* The node where VMs on placeholders wait for the group; 0: none, or they wait in vain. */
+/* Returns the node where VMs on placeholders wait for the group, or 0 if none wait or the group cannot
+ * come. */
 uint32_t exclusive_awaited_on(const struct decide *d, const struct volume_group *g);
-/* The node that the volume is moving to; 0: none. */
+/* Returns the node that the volume is moving to, or 0. */
 uint32_t exclusive_destination(const struct decide *d, const struct volume *v);
-/* The nodes where the VM can take the volume, apart from the one that has it. Not for drains. */
+/* Returns the nodes to which the VM's migration can move the volume. Drains are handled separately. */
 node_set exclusive_targets(const struct decide *d, const struct vm *vm, const struct volume *v);
-/* The VM still uses a volume that another VM waits for, so it is to be saved. */
+/* Whether the VM must be saved, because it still uses a volume that a VM on placeholders waits for. */
 bool exclusive_must_follow(const struct decide *d, const struct vm *vm);
-/* Begins the quick migration of such VMs. */
+/* Begins a quick migration for each VM that must follow the volume. */
 void decide_followers(struct decide *d, const struct volume *v);
 
 enum placeholder_step {
     PLACEHOLDERS_PROCEED, /* decide as for any VM */
     PLACEHOLDERS_HANDLED,
-    PLACEHOLDERS_ABANDON /* its volume will not come: stop it, for the reason in `why` */
+    PLACEHOLDERS_ABANDON /* the volume will not arrive: stop the VM, for the reason in `why` */
 };
-/* The next step of a VM whose claims are clear. o may be NULL. */
+/* Decides the next step of a VM that may be on placeholders. Its claims must be unambiguous. o may be
+ * NULL. */
 enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm, const struct op *o,
                                           char why[TEXT_SIZE]);
 
-/* ---- op/exclusive_start.c: how its VMs leave ---- */
+/* ---- op/exclusive_start.c: starting the VMs' migrations ---- */
 
 /* move_target() for the live migration of a VM on an exclusive volume. */
 uint32_t exclusive_live_target(struct decide *d, const struct vm *vm, const struct op *o,
                                char why[TEXT_SIZE]);
-/* The same for a quick migration. */
+/* move_target() for the quick migration of a VM on an exclusive volume. */
 uint32_t exclusive_quick_target(struct decide *d, const struct vm *vm, const struct op *o,
                                 char why[TEXT_SIZE]);
-/* In a drain, all running VMs of the VM's exclusive volume migrate live (REQ-F5). */
+/* Whether a drain migrates all running VMs of this VM's exclusive volume live (REQ-F5). */
 bool exclusive_drains_live(const struct decide *d, const struct vm *vm);
 
 #endif

@@ -1,4 +1,4 @@
-/* apply/exclusive_move.c - what guards VMs that migrate with their exclusive volume (D5, D13). */
+/* move_apply.c - safety checks for VMs that migrate with their exclusive volume (D5, D13). */
 #include "core/exclusive/exclusive_move.h"
 
 #include "core/op/op.h"
@@ -114,11 +114,11 @@ void placeholders_job_begins(const struct apply *a, struct vm *vm, enum job_kind
     if (exclusive_comes_along(a, vm)) {
         vm_claim(vm, a->e->to)->placeholders = PLACEHOLDERS_OPEN;
     } else if (kind == JOB_RESUME && c->placeholders == PLACEHOLDERS_OPEN) {
-        c->placeholders = PLACEHOLDERS_REPLACING; /* D5: it may use the volume from now on */
+        c->placeholders = PLACEHOLDERS_REPLACING; /* the VM may use the volume from now on (D5) */
     }
 }
 
-/* ---- a mount has failed ---- */
+/* ---- failed mounts ---- */
 
 void exclusive_mount_failed(struct apply *a, const struct volume *v, uint32_t node)
 {

@@ -1,4 +1,4 @@
-/* decide/exclusive_move.c - where an exclusive volume moves, and the VMs that wait for it there (D5, D13). */
+/* move_decide.c - decides where an exclusive volume moves, and handles the VMs that wait for it (D5, D13). */
 #include "core/exclusive/exclusive_move.h"
 
 #include "core/op/op.h"
@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define MOUNT_TRIES_MIN 3
-#define MOUNT_PAUSE_MS  10000 /* between two attempts, see deadline.c */
+#define MOUNT_PAUSE_MS  10000 /* delay between two mount attempts; see deadline.c */
 
 bool exclusive_may_be_moving(const struct state *s)
 {
@@ -24,8 +24,9 @@ bool exclusive_may_be_moving(const struct state *s)
 /* ---- VMs on placeholders ---- */
 
 /*
- * Attempts on the target before the VMs that wait there lose their memory. They outlast a path failover. A
- * claim counts the attempts of all volumes of the group, and these may fail at the same time.
+ * Returns how many mounts may fail on the target before the waiting VMs are restarted from their disks.
+ * The attempts last longer than a multipath failover. The limit grows with the group, because a claim
+ * counts the failures of all its volumes.
  */
 static unsigned mount_tries(const struct state *s, const struct volume_group *g)
 {
@@ -34,7 +35,7 @@ static unsigned mount_tries(const struct state *s, const struct volume_group *g)
     return g->volumes * (tries > MOUNT_TRIES_MIN ? tries : MOUNT_TRIES_MIN);
 }
 
-/* The VM uses the group on another node than this one. */
+/* Whether the VM still uses a volume of the group on a node other than `node`. */
 static bool is_left_behind(const struct volume_group *g, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < g->volumes; i++) {
@@ -64,7 +65,7 @@ static bool can_follow(const struct state *s, const struct vm *vm, uint64_t sinc
             failed_saves(s, vm, since) < DRAIN_TRIES && !half_stays(vm));
 }
 
-/* The group will not come to the node of this claim. */
+/* Returns true, with the reason in `why`, if the group can no longer be mounted on the claim's node. */
 static bool waits_in_vain(const struct decide *d, const struct volume_group *g, const struct claim *c,
                           char why[TEXT_SIZE])
 {
@@ -113,7 +114,8 @@ uint32_t exclusive_awaited_on(const struct decide *d, const struct volume_group 
     return 0;
 }
 
-/* Says what the VM waits for. *stalled: no operation may wait for that (L2). */
+/* Writes what the VM waits for. Sets *stalled if the wait may never finish, so that the operation fails
+ * (L2). */
 static void say_wait(const struct decide *d, const struct volume *v, const struct claim *c, bool *stalled,
                      char why[TEXT_SIZE])
 {
@@ -151,7 +153,8 @@ static void say_wait(const struct decide *d, const struct volume *v, const struc
     }
 }
 
-/* The whole group must have arrived: a VM that runs would keep a part of it from going back. */
+/* Returns a volume that the VM still needs on the node, or NULL. The first resume waits for the whole
+ * group, because a running VM would prevent its part of the group from moving back. */
 static const struct volume *missing_volume(const struct state *s, const struct volume_group *g,
                                            const struct vm *vm, uint32_t node)
 {
@@ -202,7 +205,7 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
     } else if (o != NULL) {
         return PLACEHOLDERS_PROCEED;
     } else {
-        if (!vm->wait && !decide_paused(d)) { /* before a drain, which could not save it */
+        if (!vm->wait && !decide_paused(d)) { /* resume first: a drain could not save the VM */
             (void)decide_emit_begin(d, vm, OP_START, 0, c->node, c->node,
                                     "the VM's exclusive volume has arrived, so the VM can resume (D13)");
         }
@@ -217,7 +220,7 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
 
 /* ---- VMs that are left behind ---- */
 
-/* The node that the VM must follow its volume to; 0: none. */
+/* Returns `node` if the VM must and can follow its volume there now, otherwise 0. */
 static uint32_t follows_to(const struct decide *d, const struct volume_group *g, uint32_t node,
                            const struct vm *vm)
 {
@@ -259,9 +262,9 @@ void decide_followers(struct decide *d, const struct volume *v)
     }
 }
 
-/* ---- where the volume goes ---- */
+/* ---- the volume's destination ---- */
 
-/* The node takes VMs, or will in a moment. */
+/* Whether the node accepts VMs now, or will shortly. */
 static bool can_receive(const struct decide *d, uint32_t node)
 {
     const struct node *n = state_node(d->s, node);
@@ -270,7 +273,8 @@ static bool can_receive(const struct decide *d, uint32_t node)
            !n->stopped && decide_unheard(d, node) == NULL && !node_is_leaving(d->s, n);
 }
 
-/* Where the VM's migration needs the volume. A saved VM returns to its source if the target has failed. */
+/* Returns the node where the VM's migration needs the volume, or 0. A saved VM returns to its source if
+ * the target has failed. */
 static uint32_t needed_on(const struct decide *d, const struct vm *vm)
 {
     const struct op *o = vm_migration(d->s, vm);

@@ -1,10 +1,10 @@
-/* apply.c - an operator's commands about other clusters, and how they get to know each other. */
+/* apply.c - applies the `site` commands, which register other clusters and pair with them. */
 #include "core/site/site.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* "ADDRESS[:PORT],…", an IPv6 one with a port in brackets. */
+/* Validates a list "ADDRESS[:PORT],…". An IPv6 address with a port is in brackets. */
 static bool addresses_ok(const char *text)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:-_[]";
@@ -22,7 +22,7 @@ static bool addresses_ok(const char *text)
     return !begin;
 }
 
-/* SHA-256 in hexadecimal digits. */
+/* Whether the text is a SHA-256 hash in hexadecimal. */
 static bool is_hash(const char *text)
 {
     return text != NULL && strlen(text) == SITE_TEXT - 1 && text[strspn(text, "0123456789abcdef")] == '\0';
@@ -39,7 +39,7 @@ static struct site *the_site(struct apply *a)
     return site;
 }
 
-/* The site that the command names, which may be new. NULL: rejected. */
+/* Returns the site that the command names, creating it if necessary. Returns NULL after a rejection. */
 static struct site *site_make(struct apply *a)
 {
     struct site *site = state_site(a->s, a->e->subject);
@@ -66,8 +66,8 @@ static struct site *site_make(struct apply *a)
 }
 
 /*
- * The authority that the command names for the site that has this name (NULL: a new one) is that site's, and
- * no other's. NULL: it names none, which will do for a site that is known, or is to show it later.
+ * Checks that the CA fingerprint `peer` matches the site `known` (NULL for a new site) and belongs to no
+ * other site. `peer` may be NULL, for a site that is already paired or will present its CA later.
  */
 static int check_peer(struct apply *a, const struct site *known, const char *peer)
 {

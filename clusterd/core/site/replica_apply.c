@@ -1,4 +1,4 @@
-/* replica_apply.c - an operator's commands about replicas, and what the program that keeps them reports. */
+/* replica_apply.c - applies the `replica` commands, and the reports of the replication service. */
 #include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
 #include "core/vm/images.h"
@@ -21,7 +21,8 @@ bool vm_may_be_at_site(const struct vm *vm)
     return vm->replica != NULL && (vm->replica->asked != 0 || vm->replica->taken_over);
 }
 
-/* D5: an exclusive volume cannot be unmounted while a slow transfer has a file open on it. */
+/* Whether the volume can hold temporary replication files. An exclusive volume cannot, because an open
+ * file of a slow transfer would prevent its unmount (D5). */
 static bool can_hold_scratch(const struct volume *v)
 {
     return v != NULL && storage_can(v, STORAGE_FILES | STORAGE_TWO_HOSTS);
@@ -64,7 +65,7 @@ uint32_t vm_replicator(const struct state *s, const struct vm *vm)
     }
     for (uint32_t id = 1; id <= NODES_MAX && able != 0; id++) {
         if ((able & NODE_BIT(id)) != 0 && is_online(s, id)) {
-            return id; /* D5: for example the one that has mounted the stopped VM's exclusive volume */
+            return id; /* such as the node with the stopped VM's exclusive volume (D5) */
         }
     }
     return usual;
@@ -82,13 +83,13 @@ struct vm_replica *the_replica(struct apply *a, struct vm **vm)
     return *vm != NULL ? (*vm)->replica : NULL;
 }
 
-/* "": the guest keeps its own. */
+/* An empty address is valid: the guest then keeps its own. */
 static bool guest_address_ok(const char *address)
 {
     return address == NULL || address[0] == '\0' || guest_address_valid(address);
 }
 
-/* How it is kept, as far as the command says. */
+/* Validates and copies the replication settings that the command gives. The others stay unchanged. */
 static int take_settings(struct apply *a, struct vm_replica *r)
 {
     uint64_t every_ms = event_get_u64(a->e, "every_ms", r->every_ms), any;
@@ -117,7 +118,7 @@ static int take_settings(struct apply *a, struct vm_replica *r)
     return 0;
 }
 
-/* A13: nodes of older releases refuse these VMs. */
+/* Rejects a VM with a block device, a network disk or an exclusive volume, as older releases do (A13). */
 static int check_shared_files(struct apply *a, const struct vm *vm)
 {
     const struct volume *exclusive = vm_exclusive(a->s, vm);
@@ -227,7 +228,8 @@ int cmd_replica_remove(struct apply *a)
     if (r == NULL) {
         return a->out->rc;
     }
-    if (vm_may_be_at_site(vm) && (a->e->flags & EVF_FORCE) == 0) { /* it would start by itself */
+    /* Without the replica, the VM would start automatically. */
+    if (vm_may_be_at_site(vm) && (a->e->flags & EVF_FORCE) == 0) {
         (void)reject(a, RC_REFUSED, "VM '%s' may be running at site '%s' (H2)", vm->name, r->site);
         advise(
             a,
@@ -242,7 +244,8 @@ int cmd_replica_remove(struct apply *a)
 
 /* ---- reports ---- */
 
-/* C6, H1: its memory went along, and was restored there: here it is spent. */
+/* After a planned failover, discards the VM's saved state, because the replica site has restored it (C6,
+ * H1). */
 static void memory_is_gone(struct vm *vm)
 {
     if (vm->replica->wish != 0) {
@@ -251,7 +254,7 @@ static void memory_is_gone(struct vm *vm)
     }
 }
 
-/* H2: the site has taken the VM over, or says that it has not. */
+/* Applies the replica site's report on whether it has taken over the VM (H2). */
 static int take_word(struct apply *a, struct vm *vm, bool taken_over)
 {
     struct vm_replica *r = vm->replica;
@@ -309,7 +312,7 @@ int cmd_replica_report(struct apply *a)
     return 0;
 }
 
-/* ---- H2 ---- */
+/* ---- possible failovers after a cold start (H2) ---- */
 
 void replicas_ask(struct apply *a)
 {

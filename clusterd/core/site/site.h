@@ -1,14 +1,15 @@
 /*
- * site.h - sites, which are other clusters, and the replicas that VMs have there.
+ * site.h - sites, which are other clusters, and the replicas of VMs at those sites.
  *
- * The state says which VMs are replicated, where to and how often. A program of its own does it on each node
- * (agents/replica/replica.c): it asks the daemon what there is to do, and reports what has changed.
+ * The state says which VMs are replicated, to which site and how often. A separate service on each node
+ * (agents/replica/replica.c) asks clusterd for its work, and reports changes.
  *
- * H1: that site may want the VM for itself. It is shut down here then, and starts nowhere here before the
- * site has called that off.
+ * The replica site may request a failover. The VM is then shut down here, and does not start here again
+ * unless that site cancels the request (H1).
  *
- * H2: when the power of the whole cluster was lost, somebody may have started a replica meanwhile. So a VM
- * that has one starts nowhere here before its site has said that it has not, or an operator has.
+ * While the whole cluster was powered off, somebody may have started a replica. After a cold start, a
+ * replicated VM therefore starts only once its site or an operator confirms that no failover happened
+ * (H2).
  */
 #ifndef CLUSTERD_CORE_SITE_H
 #define CLUSTERD_CORE_SITE_H
@@ -17,61 +18,66 @@
 
 #define REPLICA_EVERY_MIN_MS   10000
 #define REPLICA_EVERY_MAX_MS   86400000
-#define REPLICA_EVERY_MS       300000 /* unless somebody says otherwise */
+#define REPLICA_EVERY_MS       300000 /* default replication interval */
 #define REPLICA_POINTS_MAX     500
-#define REPLICA_ANY_DISK_LEVEL 7 /* below it, only files on a shared file system are replicated */
+#define REPLICA_ANY_DISK_LEVEL 7 /* below this level, only files on shared file systems are replicated */
 #define REPLICA_LIVE_LEVEL     7 /* older nodes would pause the VM while its memory is sent */
-/* On the host's own disk. No volume can have this name, and the AppArmor rules for volumes match it. */
+/* A directory on the host's own disk. No volume can have this name, but the AppArmor rules for volumes
+ * match it. */
 #define REPLICA_LOCAL_SCRATCH "/var/lib/clusterd/volumes/.local"
 
-const char *replica_health_key(uint32_t health); /* new, copying, ok, behind, failed */
-/* H2: it may run at the site that it is replicated to. */
+const char *replica_health_key(uint32_t health); /* new, copying, ok, behind, failed or unproven */
+/* Whether the VM may be running at its replica site (H2). */
 bool vm_may_be_at_site(const struct vm *vm);
 
 /* The directory in which this node keeps the temporary files and statistics of the VM's replica and backups.
  */
 const char *vm_scratch_path(const struct state *s, const struct vm *vm, uint32_t node);
-/* The node that replicates the VM; 0: no node is online. */
+/* Returns the node that replicates the VM, or 0 if no node is online. */
 uint32_t vm_replicator(const struct state *s, const struct vm *vm);
 
-/* H1: it is on its way to that site: wanted there, and neither taken over nor called off. */
+/* Whether the replica site has requested a failover that is neither complete nor cancelled (H1). */
 bool vm_goes_to_site(const struct vm *vm);
-/* ... and its memory is sent while it runs. Only the agent acts on that: the state changes as for any save.
- */
+/* Whether that failover sends the VM's memory while the VM runs. Only the agent acts differently; the
+ * state changes as for any save. */
 bool vm_goes_live(const struct state *s, const struct vm *vm);
 
-/* ---- apply/site.c ---- */
+/* ---- site/apply.c ---- */
 
 int cmd_site_accept(struct apply *a);
 int cmd_site_add(struct apply *a);
 int cmd_site_remove(struct apply *a);
 int cmd_site_pair(struct apply *a);
 int cmd_site_report(struct apply *a);
-/* The site that takes its replicas on that volume; NULL: none does. */
+/* Returns a site whose replicas are stored on the volume, or NULL. */
 const struct site *site_on_volume(const struct state *s, const char *volume);
 
-/* ---- apply/replica.c ---- */
+/* ---- replica_apply.c ---- */
 
 int cmd_replica_add(struct apply *a);
 int cmd_replica_set(struct apply *a);
 int cmd_replica_remove(struct apply *a);
 int cmd_replica_report(struct apply *a);
-/* The replica of the VM that the command names; NULL: rejected. */
+/* Returns the replica of the VM that the command names, and that VM in *vm. Returns NULL after a
+ * rejection. */
 struct vm_replica *the_replica(struct apply *a, struct vm **vm);
 
-/* H2: the coordinator has itself just booted: as far as it knows all hosts were off. */
+/* Marks all replicated VMs as possibly failed over. Called when the coordinator has just booted, and must
+ * assume that all hosts were off (H2). */
 void replicas_ask(struct apply *a);
-/* … but this one was not, since it speaks in the boot that it had before. */
+/* Clears that mark if node n has been running since before it was set, which shows that not all hosts were
+ * off. */
 void replicas_lived_on(struct apply *a, const struct node *n);
-/* H2: an operator starts it: refused, unless he says that it does not run there. */
+/* Rejects `vm start` for a VM that may be running at its replica site, unless --force was given (H2). */
 int replica_check_start(struct apply *a, struct vm *vm);
-/* H2: nothing brings it up here now, for this reason. */
+/* Returns true, with the reason in `why`, if the VM must not start because of a possible failover (H2). */
 bool vm_waits_for_site(const struct vm *vm, char why[TEXT_SIZE]);
 
-/* ---- apply/switch.c ---- */
+/* ---- switchover_apply.c ---- */
 
 int cmd_replica_give(struct apply *a);
-/* The site has called it off: the VM goes on here, if it ran. 0, or rejected: that is to be said again. */
+/* Handles a cancelled failover: restarts the VM here if it was running. Returns 0, or rejects the event,
+ * which the site must then send again. */
 int replica_take_back(struct apply *a, struct vm *vm);
 
 #endif

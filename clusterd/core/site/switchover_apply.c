@@ -1,4 +1,4 @@
-/* switchover_apply.c - a VM goes to the site that has its replica, because somebody there wants it (H1). */
+/* switchover_apply.c - applies a replica site's request for a planned failover of a VM (H1). */
 #include "core/op/op.h"
 #include "core/site/site.h"
 
@@ -55,19 +55,17 @@ int cmd_replica_give(struct apply *a)
     if (r == NULL || check(a, vm, r) != 0) {
         return a->out->rc;
     }
-    if (vm_goes_to_site(
-            vm)) { /* what was called off is wanted again, before anybody here has heard of that */
+    if (vm_goes_to_site(vm)) { /* a repeated or renewed request */
         r->asked = r->wish != a->e->id ? a->index : r->asked;
         r->wish = a->e->id;
         return 0;
     }
     runs = vm->wanted == WANT_RUNNING || vm->claims != 0;
-    /* With EVF_SAVE its memory goes along: then it is saved. */
+    /* With EVF_SAVE the VM is saved instead of shut down, so that its memory can be sent too. */
     if (runs ? op_row(OP_STOP)->driver->begin(a) != 0 : vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
-    /* From here on it may be there: whatever it writes before its end is sent, and it writes nothing after.
-     */
+    /* From now on the VM may run at the replica site. All writes until it stops here are still replicated. */
     r->ran = runs;
     r->wish = a->e->id;
     r->asked = a->index;
@@ -82,7 +80,7 @@ int replica_take_back(struct apply *a, struct vm *vm)
         return a->out->rc;
     }
     if (r->ran) {
-        vm_should_run(vm); /* also one whose stop has failed */
+        vm_should_run(vm); /* even if its stop had failed */
     }
     r->wish = 0;
     r->ran = false;

@@ -1,4 +1,4 @@
-/* apply.c - what facts say of a VM's files that move (D2, D3). */
+/* apply.c - applies the jobs and results of a storage migration to the VM's list of files (D2, D3). */
 #include "core/storage_move/copy.h"
 #include "core/op/op.h"
 
@@ -7,7 +7,8 @@
 
 #include "common/net_disk.h"
 
-/* Its definition has that path, or one below it. A TPM's folder stands only in the XML. */
+/* Whether the VM's definition contains the path, or a path below it. A TPM directory appears only in the
+ * XML. */
 static bool names_it(const struct vm *vm, const char *path)
 {
     size_t n = strlen(path);
@@ -26,7 +27,7 @@ static bool names_it(const struct vm *vm, const char *path)
 void copy_follow(struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
-        (void)copy_forget_target(vm, vm->disk[i]); /* D12: it holds the VM's real data from now on */
+        (void)copy_forget_target(vm, vm->disk[i]); /* the disk now holds the VM's real data (D12) */
     }
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
         struct vm_copied *f = &vm->copy->file[i];
@@ -55,7 +56,7 @@ void copy_tidy(const struct state *s, struct vm *vm)
         const char *waste = f->is == COPIED_NOT          ? (c->begun ? f->to : NULL)
                             : f->is == COPIED && c->keep ? NULL
                                                          : f->from;
-        /* D12: no other VM gets a target that a lost agent may still write to. */
+        /* Keep a target reserved while a lost agent may still write to it (D12). */
         bool reserved = f->is == COPIED_NOT && c->agent_on != 0 && disk_is_named_target(f->to);
 
         if (f->is == COPIED_LATER || reserved || (waste != NULL && copy_is_waste(s, waste))) {
@@ -122,7 +123,7 @@ void copy_begins(struct apply *a, struct vm *vm, enum job_kind kind)
     }
     c->begun = c->begun || kind == JOB_MIRROR || kind == JOB_COPY || kind == JOB_MAKE_DISKS;
     if (kind == JOB_MIRROR) {
-        c->unsettled = true; /* D2: until its end says which files the VM has */
+        c->unsettled = true; /* until the job reports which files the VM uses (D2) */
     } else if (kind == JOB_DELETE || kind == JOB_COPY || kind == JOB_MAKE_DISKS) {
         c->agent_on = a->e->node;
     }
@@ -130,7 +131,7 @@ void copy_begins(struct apply *a, struct vm *vm, enum job_kind kind)
 
 /* ---- results ---- */
 
-/* The number after the key, such as " ms="; 0: there is none. */
+/* Returns the number that follows the key, such as " ms=", or 0 if the key is missing. */
 static uint64_t figure(const char *said, const char *key)
 {
     const char *at = strstr(said, key);
@@ -142,7 +143,7 @@ static uint64_t figure(const char *said, const char *key)
     return n;
 }
 
-/* How fast it was, for those who ask how long the next one will take. */
+/* Records the copy's speed in the target volume, for estimates of later copies. */
 static void note_rate(struct apply *a, const struct vm_copy *c)
 {
     const char *said = event_get(a->e, "copied");
@@ -154,7 +155,8 @@ static void note_rate(struct apply *a, const struct vm_copy *c)
     }
 }
 
-/* What no definition names: the folder of its firmware, and its saved state. */
+/* After the disks have moved, updates the status of the other files, such as the firmware directory and
+ * the saved state. */
 static void others_moved(struct apply *a, struct vm *vm, enum job_kind kind)
 {
     const char *stays = event_get(a->e, "stays");
@@ -164,8 +166,8 @@ static void others_moved(struct apply *a, struct vm *vm, enum job_kind kind)
 
         if (kind != JOB_COPY && f->is == COPIED_NOT) {
             if (names_it(vm, f->from) || (stays != NULL && strcmp(stays, f->from) == 0)) {
-                f->is = COPIED_LATER; /* D4: QEMU has it open */
-            } else { /* what lay below a disk is in its copy; the folder of its firmware had nothing in use */
+                f->is = COPIED_LATER; /* QEMU has the file open (D4) */
+            } else { /* a backing file merged into the copy, or an unused firmware directory */
                 f->is = COPIED;
             }
         } else if (kind == JOB_COPY && f->is != COPIED_WASTE) {
@@ -177,7 +179,7 @@ static void others_moved(struct apply *a, struct vm *vm, enum job_kind kind)
     }
 }
 
-/* None of the VM's disks still has a file that was to move. */
+/* Whether the VM's definition no longer uses any disk file that is still to be copied. */
 static bool disks_moved(const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->copy->files; i++) {
@@ -188,8 +190,9 @@ static bool disks_moved(const struct vm *vm)
     return true;
 }
 
-/* D2, C6: the agent reports the definition after it has copied everything. The saved state must follow now:
- * the old one names the old disks, and the job may still fail or its result be lost. */
+/* The agent reports the new definition only after it has copied everything. The saved state must switch
+ * now too, because the old one names the old disks, and the job may still fail or its result be lost (D2,
+ * C6). */
 void copy_committed(struct apply *a, struct vm *vm)
 {
     const struct job *j = state_job(a->s, vm->job);
@@ -199,7 +202,7 @@ void copy_committed(struct apply *a, struct vm *vm)
     }
 }
 
-/* D2: the definition that the agent has told is the VM's now. */
+/* Whether the definition that the agent reported is the VM's committed definition (D2). */
 static bool is_committed(const struct apply *a, const struct vm *vm)
 {
     const char *said = event_get(a->e, "definition");
@@ -235,7 +238,7 @@ static void note_failure(struct apply *a, struct vm *vm, const struct job *j, co
     text_copy(vm->copy->error, sizeof vm->copy->error, text);
 }
 
-/* D3: what was to go is gone. */
+/* Clears the entries of the files that have been deleted (D3). */
 static void forget_waste(struct vm_copy *c)
 {
     for (unsigned i = 0; i < c->files; i++) {
@@ -254,7 +257,8 @@ static void disks_made(struct state *s, const struct vm *vm, const struct job *j
     }
 }
 
-/* D3: the agent was killed, and its child may still create files. The node's next inventory tells. */
+/* Whether the agent was killed, so that its child process may still create files. The node's next
+ * inventory resolves this (D3). */
 static bool may_go_on(const struct apply *a)
 {
     return a->s->level >= 7 && a->e->num != 0 && a->e->obs == OBS_UNKNOWN;
@@ -266,7 +270,8 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     const char *begun = event_get(a->e, "begun"), *why = NULL;
 
     if (c != NULL && j->kind == JOB_MIGRATE && (j->flags & EVF_FOLLOWS) != 0 && a->e->num == 0) {
-        /* D2, D4: it stands paused there, with other files of its firmware. */
+        /* The VM is paused on the target with new firmware files, which its definition must name first
+         * (D2, D4). */
         c->unsettled = vm->claims != 0 && !is_committed(a, vm);
     }
     if (j->kind != JOB_MIRROR && j->kind != JOB_SETTLE && j->kind != JOB_COPY && j->kind != JOB_DELETE &&
@@ -295,7 +300,7 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
     if (j->kind == JOB_DELETE) {
         away_has_deleted(a, vm);
     }
-    if (why == NULL && j->kind == JOB_COPY && !disks_moved(vm)) { /* nor does its saved state follow then */
+    if (why == NULL && j->kind == JOB_COPY && !disks_moved(vm)) { /* the saved state must not switch either */
         why = WORDING(a->s, "the VM's definition was not updated to use the copied disks",
                       "the definition that names the copies was not committed");
     }

@@ -7,7 +7,8 @@
 #include "core/state_edit.h"
 #include "core/volume/storage_driver.h"
 
-/* How long the name is without the ".m4-123" or ".m4-123-5" at its end that an earlier move has put there. */
+/* Returns the length of the name without the tag of an earlier migration, such as ".m4-123" or
+ * ".m4-123-5". */
 static size_t without_tag(const char *name, size_t len)
 {
     size_t n = len;
@@ -36,7 +37,7 @@ bool copy_name(const char *from, const char *volume, const char *to_volume, cons
     int n;
 
     if (dot != NULL && without_tag(name, strlen(name)) <= stem) {
-        dot = NULL; /* the tag itself: the name had no extension */
+        dot = NULL; /* the dot belongs to the tag: the name has no extension */
     }
     memset(out, 0, PATH_SIZE);
     n = snprintf(out, PATH_SIZE, "%s%.*s.m%s%s", to_volume, (int)(name - inner + (ptrdiff_t)stem), inner, tag,
@@ -119,7 +120,7 @@ bool copy_is_named(const struct state *s, const char *path)
         const struct vm *vm = s->vm[i];
 
         if (vm->abroad == ABROAD_GONE) {
-            continue; /* it runs elsewhere, on copies */
+            continue; /* the VM runs on an external host, on copies */
         }
         if (copy_names(vm->disk, vm->disks, path) ||
             (vm_next_counts(vm) && copy_names(vm->next->disk, vm->next->disks, path))) {

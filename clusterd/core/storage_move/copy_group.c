@@ -1,7 +1,8 @@
 /*
- * copy_group.c - disks that move to an LVM group, which all nodes see (D6): the cluster makes a logical
- * volume for each, and removes it again. LVM itself does not know of the other nodes. So one node at a time
- * changes a group, by a committed job.
+ * copy_group.c - storage migrations that involve a shared LVM volume group (D6).
+ *
+ * The cluster creates a logical volume for each disk, and removes it when it is no longer needed. LVM does
+ * not coordinate the nodes, so only one node at a time may change a volume group, through a committed job.
  */
 #include "core/storage_move/copy.h"
 #include "core/op/op.h"
@@ -71,7 +72,7 @@ const struct volume *copy_same_group(const struct state *s, const struct vm *a, 
     return NULL;
 }
 
-/* The node whose agent may be changing what groups have, for that VM; 0: none. */
+/* Returns the node whose agent may be modifying a volume group for this VM, or 0. */
 static uint32_t changer(const struct state *s, const struct vm *vm)
 {
     const struct job *j = state_job(s, vm->job);
@@ -125,7 +126,7 @@ static int refuse_full(struct apply *a, const struct volume *v)
     return RC_REFUSED;
 }
 
-/* A13: a volume drain stores these refusals in the state (volume_drain_refused). */
+/* These refusals need WORDING, because volume_drain_refused() stores them in the state (A13). */
 int check_takes_disks(struct apply *a, const struct volume *v)
 {
     const char *released = strcmp(v->type, "network") == 0 ? "a server's disks" : volume_has(v);

@@ -14,7 +14,7 @@
 
 #include "common/net_disk.h"
 
-/* ---- who uses which disk ---- */
+/* ---- finding the users of each disk ---- */
 
 struct search {
     disk_user_fn *visit;
@@ -81,7 +81,8 @@ void copy_disk_users(const struct state *s, const struct vm *vm, disk_user_fn *v
     }
     found(&w, s->witness.path, "the quorum witness", NULL);
     for (unsigned i = 0; i < s->fences; i++) {
-        if (!fence_cuts_disks(s, s->fence[i])) { /* D7: such a device lists the disks that it protects */
+        /* A disk fence device lists the disks that it protects, not uses (D7). */
+        if (!fence_cuts_disks(s, s->fence[i])) {
             search_fence_device(&w, s->fence[i]);
         }
     }
@@ -142,7 +143,7 @@ int check_not_a_target(struct apply *a, const struct vm *vm, const char *path)
 
 /* ---- the command ---- */
 
-/* Other spellings would hide that two names are the same disk. */
+/* Whether the path is in canonical form. Other spellings could hide that two names are the same disk. */
 static bool is_plain(const char *path, const struct volume *v)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._+-:/";
@@ -188,7 +189,7 @@ int check_named_target(struct apply *a, const struct vm *vm, const struct volume
         advise(a, "give the part of the disk's name that follows '%.200s/'", v->path);
         return RC_USAGE;
     }
-    if (!disk_is_named_target(path)) { /* D3: the cluster would delete it after a failure */
+    if (!disk_is_named_target(path)) { /* the cluster would delete such a disk after a failure (D3) */
         (void)reject(a, RC_REFUSED, "'%.200s' cannot be a target, because the cluster generates such names",
                      path);
         advise(a, "rename the disk, or name another one");

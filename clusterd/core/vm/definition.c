@@ -1,7 +1,8 @@
 /*
- * definition.c - what a VM's cold start begins with: given by an operator (vm-add, vm-edit), or followed
- * where the running VM was changed. What is changed for later waits as vm->next, and takes effect in one
- * place.
+ * definition.c - a VM's definition: the domain XML that its next cold start uses.
+ *
+ * An operator sets the definition with `vm add` or `vm edit`, and it also tracks changes to the running
+ * VM. An edit that cannot apply yet is stored as the pending definition, vm->next.
  */
 #include "core/storage_move/copy.h"
 #include "core/guest/guest.h"
@@ -13,7 +14,7 @@
 #include "common/net_disk.h"
 #include "core/vm/images.h"
 
-/* ---- as events have it ---- */
+/* ---- reading a definition from an event ---- */
 
 static unsigned count_key(const struct event *e, const char *key)
 {
@@ -92,8 +93,9 @@ int definition_check(struct apply *a, const struct vm_next *d)
                       "clusterctl ops cancel ID");
             return RC_REFUSED;
         }
+        /* A drain moves only existing disks. */
         if (v != NULL && v->drains_to[0] != '\0' &&
-            (vm == NULL || !disks_have(vm->disk, vm->disks, d->disk[i]))) { /* a drain moves what is there */
+            (vm == NULL || !disks_have(vm->disk, vm->disks, d->disk[i]))) {
             (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is on volume '%s', which is being drained",
                          d->disk[i], a->e->subject, v->name);
             advise(a, "put the disk on volume '%s', the target of the drain", v->drains_to);
@@ -113,8 +115,8 @@ int definition_check(struct apply *a, const struct vm_next *d)
     return shared_check_definition(a, vm, d);
 }
 
-/* Of those that are no files each node says which disk it is (D1). Both lists may have been given away: NULL.
- */
+/* Whether list `of` has a block device or network disk that list `disk` lacks. The nodes must then
+ * identify the devices again (D1). Either list may be NULL. */
 static bool lacks_device(char (*disk)[PATH_SIZE], unsigned disks, char (*of)[PATH_SIZE], unsigned n)
 {
     for (unsigned i = 0; of != NULL && i < n; i++) {
@@ -149,7 +151,7 @@ void definition_take(struct vm *vm, struct vm_next *d)
     free(d);
 }
 
-/* ---- changed for the next start ---- */
+/* ---- the pending definition ---- */
 
 static void drop_next(struct vm *vm)
 {
@@ -173,8 +175,8 @@ static bool is_on_volumes(const struct state *s, char (*disk)[PATH_SIZE], unsign
 }
 
 /*
- * The only place where a next definition becomes the VM's: nothing of the VM is left that an older one
- * describes.
+ * Makes the pending definition current once the VM has no claim and no saved state, so that nothing
+ * depends on the old definition.
  */
 static void settle(const struct state *s, struct vm *vm)
 {
@@ -185,14 +187,15 @@ static void settle(const struct state *s, struct vm *vm)
     }
     memset(vm->restart, 0, sizeof vm->restart);
     vm->stuck_live = vm->found = false;
-    vm->suspended = vm->suspended && vm->wanted == WANT_RUNNING; /* its next start says that this is over */
+    /* Only `vm start` clears this for a VM that should run. */
+    vm->suspended = vm->suspended && vm->wanted == WANT_RUNNING;
     if (!due) {
         return;
     }
     if (vm_next_counts(vm)) {
         definition_take(vm, vm->next);
         vm->next = NULL;
-        vm_host_doubt(vm, vm->lacks); /* they were about the old definition */
+        vm_host_doubt(vm, vm->lacks); /* those reports were about the old definition */
         if (is_on_volumes(s, vm->disk, vm->disks)) {
             vm->disk_only_on = 0;
             memset(vm->tied, 0, sizeof vm->tied);
@@ -201,7 +204,8 @@ static void settle(const struct state *s, struct vm *vm)
     drop_next(vm);
 }
 
-/* D12: a disk that another VM has used holds more than a partial copy, even after that VM is gone. */
+/* Revokes the named targets that a touched VM now uses as disks. Such a disk holds more than a partial
+ * copy, even after that VM is gone (D12). */
 static void forget_used_targets(struct state *s, struct vm *const *vm, unsigned n, unsigned touched)
 {
     for (unsigned i = 0; i < n; i++) {
@@ -274,7 +278,7 @@ int cmd_vm_edit(struct apply *a)
     text_copy(d->left, sizeof d->left, left);
     drop_next(vm);
     if (hash_eq(d->xml_hash, vm->xml_hash)) {
-        next_free(d); /* as it was */
+        next_free(d); /* same as the current definition */
         return 0;
     }
     vm->next = d;
@@ -290,7 +294,8 @@ void definition_left(struct vm *vm, const char *left)
         text_copy(vm->next->left, sizeof vm->next->left, left);
         return;
     }
-    /* S6: where the running VM's definition has followed it meanwhile, it has all of this already. */
+    /* The current definition may already have been updated from the running VM, and then has these changes
+     * (S6). */
     if (vm_next_counts(vm)) {
         definition_take(vm, vm->next);
         vm->next = NULL;
@@ -298,11 +303,12 @@ void definition_left(struct vm *vm, const char *left)
     drop_next(vm);
 }
 
-/* ---- changed while it runs ---- */
+/* ---- changes to the running VM ---- */
 
 /*
- * An image below a disk's own that is on no volume, and was not known, has been there all along: a template
- * that each node has. Only what came to lie there while the VM ran ties it to its node.
+ * Whether the pair names a file for the VM's list of disks. An unknown backing file outside all volumes is
+ * skipped, as a template that every node has. Only a file that was placed there while the VM ran ties the
+ * VM to its node.
  */
 static bool counts(const struct state *s, const struct vm *vm, const struct kv *kv)
 {
@@ -317,7 +323,8 @@ static bool counts(const struct state *s, const struct vm *vm, const struct kv *
     return known;
 }
 
-/* Only its disks have moved: the rest stays. RC_NO_MEMORY, or 0. */
+/* Copies memory, CPUs and networks from the VM, for a report that covers only disks. Returns 0 or
+ * RC_NO_MEMORY. */
 static int keep_rest(const struct vm *vm, struct vm_next *d)
 {
     char(*network)[NAME_SIZE] = calloc(vm->networks + 1, sizeof *network);
@@ -336,8 +343,8 @@ static int keep_rest(const struct vm *vm, struct vm_next *d)
     return 0;
 }
 
-/* The VM has another definition from now on. What was to change at its next start does so only where that has
- * the same devices: it knows nothing of the others. */
+/* Rebases the pending definition on the VM's new definition `now`. If the devices differ, the pending
+ * changes are abandoned with an alarm, because they would undo the device changes. */
 static void rebase_next(struct apply *a, struct vm *vm, const struct vm_next *now)
 {
     struct vm_next *next = vm->next;
@@ -377,7 +384,7 @@ static void take_disks(struct apply *a, const struct vm *vm, struct vm_next *d)
     shared_read(a->e, "", d);
 }
 
-/* The event is about the next definition that the VM has. */
+/* Whether the event refers to the VM's current pending definition. */
 static bool is_of_next(const struct event *e, const struct vm *vm)
 {
     const char *next = event_get(e, "next");
@@ -390,8 +397,8 @@ static bool is_of_next(const struct event *e, const struct vm *vm)
     return strcmp(next, hash) == 0;
 }
 
-/* S6: what has changed in the running VM is in its next definition as well, which counts once that of now is
- * the one that it is based on. */
+/* Replaces the pending definition with one that includes the changes to the running VM. It is valid once
+ * the definition that it is based on is current (S6). */
 static int follow_next(struct apply *a, struct vm *vm)
 {
     struct vm_next *d = is_of_next(a->e, vm) ? definition_read(a) : NULL;
@@ -426,7 +433,7 @@ static int follow(struct apply *a, struct vm *vm, bool whole)
     take_disks(a, vm, d);
     vm->disk_only_on = is_on_volumes(a->s, d->disk, d->disks) ? 0 : e->node;
     if (is_of_next(e, vm)) {
-        drop_next(vm); /* it has all of that already */
+        drop_next(vm); /* the running VM already has the pending changes */
     }
     rebase_next(a, vm, d);
     if (whole) {
@@ -441,7 +448,7 @@ static int follow(struct apply *a, struct vm *vm, bool whole)
     return 0;
 }
 
-/* D2: it is off, and an agent there has copied its files. */
+/* Whether the report comes from the job that copied the stopped VM's files (D2). */
 static bool is_copied(const struct apply *a, const struct vm *vm)
 {
     const struct job *j = vm->job != 0 ? state_job(a->s, vm->job) : NULL;
@@ -451,9 +458,10 @@ static bool is_copied(const struct apply *a, const struct vm *vm)
 }
 
 /*
- * The running VM was changed: a snapshot, a blockcopy or a blockcommit has given it other images, or somebody
- * has attached a device. The next cold start has to begin with that: what was written since is nowhere else.
- * That is a fact, like it or not; a half of a migration that may not be the VM knows none.
+ * Updates the definition after the running VM was changed, for example by a snapshot, a block copy, a
+ * block commit or an attached device. The next cold start must use the new images, because newer writes
+ * exist only there. So the report is accepted even if the change is unwelcome, but not from a migration
+ * leftover that may not be the current VM.
  */
 int apply_vm_disks(struct apply *a)
 {
@@ -487,7 +495,7 @@ int apply_vm_disks(struct apply *a)
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
         char why[TEXT_SIZE];
 
-        if (v != NULL && v->removing) { /* L1: else the VM could start nowhere once it is gone */
+        if (v != NULL && v->removing) { /* otherwise the VM could not start once the volume is gone (L1) */
             text_format(
                 why, sizeof why,
                 WORDING(a->s,

@@ -34,7 +34,8 @@ static int set_record(struct apply *a, struct vm *vm, const char *text)
     return 0;
 }
 
-/* The files are final once no QEMU can write to them: the VM is off, or this node has just stopped it. */
+/* Whether the record may be sealed with the files' final times, because no QEMU can write to them: the VM
+ * is off, or this node has just stopped it. */
 static bool may_seal(const struct apply *a, const struct vm *vm)
 {
     const struct job *j = state_job(a->s, vm->job);
@@ -53,7 +54,7 @@ int apply_vm_images(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    /* D10: a late report would replace the files that the VM has run on since. */
+    /* A late report must not replace a newer record (D10). */
     if (e->node != e->origin || e->index < vm->images.changed ||
         (sealed ? !may_seal(a, vm) : c == NULL || c->half || c->index > e->index)) {
         return reject(a, RC_REFUSED, "the report on the disk images of VM '%s' is out of date", vm->name);
@@ -130,7 +131,8 @@ void images_free_removed(struct state *s)
     }
 }
 
-/* D10: a file that the running VM has left, as after a block commit, is not newer than the one it has now. */
+/* A file that the VM no longer uses, as after a block commit, becomes IMAGE_KNOWN, so that it is not
+ * mistaken for a newer overlay (D10). */
 int images_follow(struct apply *a, struct vm *vm)
 {
     const char *at = vm->images.record;
@@ -203,20 +205,21 @@ node_set vm_volumes_online(const struct state *s, const struct vm *vm)
 
         nodes &= v != NULL ? v->online : nodes;
     }
-    for (unsigned i = 0; i < vm->claims; i++) { /* D13: a deleted placeholder is not a lost image */
+    for (unsigned i = 0; i < vm->claims; i++) { /* a deleted placeholder is not a lost image (D13) */
         nodes &= vm->claim[i].placeholders != PLACEHOLDERS_NONE ? ~NODE_BIT(vm->claim[i].node) : nodes;
     }
     return nodes;
 }
 
-/* ---- other VMs ---- */
+/* ---- disks of other VMs ---- */
 
 static bool is_backed_by(const struct vm *other, const struct vm *vm)
 {
     const char *at = other->images.record;
     struct image_entry entry;
 
-    if (at == NULL || strstr(at, "backing,") == NULL) { /* each start asks this of every VM */
+    /* Fast check, because each start runs this for every VM. */
+    if (at == NULL || strstr(at, "backing,") == NULL) {
         return false;
     }
     while (image_list_next(&at, &entry)) {
@@ -227,7 +230,8 @@ static bool is_backed_by(const struct vm *other, const struct vm *vm)
     return false;
 }
 
-/* A disk of the VM is in the directory of this file, or with any_directory, on its volume. */
+/* Whether a disk of the VM is in the same directory as this file or, with any_directory, on the same
+ * volume. */
 static bool is_near(const struct state *s, const struct vm *vm, const char *path, bool any_directory)
 {
     const char *slash = strrchr(path, '/');
@@ -241,7 +245,7 @@ static bool is_near(const struct state *s, const struct vm *vm, const char *path
     return false;
 }
 
-/* Reading the header of every image would slow down a recovery: an automatic start trusts the records. */
+/* An automatic start trusts the records, because reading every image's header would slow down a recovery. */
 void images_list_others(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
                         struct buf *out)
 {
@@ -266,7 +270,7 @@ void images_list_others(const struct state *s, const struct vm *vm, uint32_t nod
     }
 }
 
-/* ---- D11 ---- */
+/* ---- the last copy of a deleted image (D11) ---- */
 
 bool vm_is_last_copy(const struct state *s, const struct vm *vm, struct image_entry *lost)
 {
@@ -280,7 +284,8 @@ bool vm_is_last_copy(const struct state *s, const struct vm *vm, struct image_en
         return false;
     }
     v = vm_volume(s, lost->path);
-    return v == NULL || (v->dead & NODE_BIT(c->node)) == 0; /* D8: else QEMU has lost the data, too */
+    /* On a dead mount, QEMU has lost the data too (D8). */
+    return v == NULL || (v->dead & NODE_BIT(c->node)) == 0;
 }
 
 bool last_copy_say(const struct state *s, const struct vm *vm, char why[TEXT_SIZE], char hint[TEXT_SIZE])
@@ -313,7 +318,7 @@ int last_copy_check(struct apply *a, const struct vm *vm)
     return RC_REFUSED;
 }
 
-/* After it the VM's QEMU is gone, and no operator has said --force. */
+/* Whether the operation terminates the VM's QEMU process without an operator's --force. */
 static bool ends_qemu(const struct op *o)
 {
     return o->kind == OP_STOP ? (o->flags & EVF_FORCE) == 0 || op_own_choice(o)
@@ -367,8 +372,9 @@ void images_job_begins(const struct apply *a, struct vm *vm, enum job_kind kind)
     }
 }
 
-/* D10: the agent has not opened the files, and says why. An automatic start is repeated like any failed one,
- * so the VM starts as soon as the right file is back. */
+/* Records whether the agent refused a launch because of an image (D10). An operator's start then fails,
+ * and this returns true. An automatic start is retried as usual, so the VM starts as soon as the right
+ * file is back. */
 static bool launch_ended(struct apply *a, struct vm *vm, struct op *o)
 {
     const char *begun = event_get(a->e, "begun"), *why = a->e->text != NULL ? a->e->text : "";

@@ -1,9 +1,10 @@
 /*
- * images.h - the image files that each VM last ran on (D10), and VMs whose QEMU has the only copy of one
- * (D11).
+ * images.h - the record of the image files that each VM last ran on (D10), and VMs whose QEMU holds the
+ * only copy of a deleted image (D11).
  *
- * Only a node can compare files. Its agent gets the record before each start and stop, and refuses both where
- * they would lose data. The core keeps the record, and decides nothing that ends the last copy of a disk.
+ * Only a node can compare files. Its agent receives the record before each start and stop, and refuses the
+ * action if it would lose data. The core stores the record, and makes no decision that would destroy the
+ * last copy of a disk.
  */
 #ifndef CLUSTERD_CORE_IMAGES_H
 #define CLUSTERD_CORE_IMAGES_H
@@ -20,49 +21,56 @@ struct decide;
 
 int apply_vm_images(struct apply *a);
 void images_describe(const struct event *e, char *out, size_t size);
-/* A VM is being added: the event may name overlays that an operator has confirmed. 0, or it is rejected. */
+/* Initializes the record of a new VM; the event may list overlays that an operator has confirmed. Returns
+ * 0, or rejects the event. */
 int images_added(struct apply *a, struct vm *vm);
-/* A VM is being removed: its definition and record are kept, in case it is added again with older disks. */
+/* Keeps the definition and record of a VM that is being removed, in case it is added again with older
+ * disks. */
 void images_removed(struct state *s, struct vm *vm);
-/* The last VM with this UUID that was removed; NULL: none is remembered. */
+/* Returns the record of the last removed VM with this UUID, or NULL. */
 const struct removed_vm *images_of_removed(const struct state *s, const char *uuid);
-/* Its definition has followed the running VM, or a copy of its disks. 0, or it is rejected. */
+/* Updates the record after the VM's definition has switched to other disk files. Returns 0, or rejects the
+ * event. */
 int images_follow(struct apply *a, struct vm *vm);
-/* An operator has accepted a restored volume as it is (D9), and so the images on it of VMs that do not run.
- */
+/* Drops the recorded images on a restored volume that an operator has accepted (D9), except those of
+ * running VMs. */
 void images_accept_volume(struct state *s, const struct volume *v);
-/* Appends its record. */
+/* Appends the VM's record to the image list in `out`. */
 void images_list_record(const struct vm *vm, struct buf *out);
-/* The nodes where all volumes of its disks are online. */
+/* Returns the nodes where all of the VM's volumes are online. */
 node_set vm_volumes_online(const struct state *s, const struct vm *vm);
-/* Releases what the state remembers of removed VMs. */
+/* Frees the records of all removed VMs. */
 void images_free_removed(struct state *s);
 
 /* ---- jobs ---- */
 
-/* A job of the VM is committed. */
+/* Called when a job of the VM is committed; counts the launches since the last record. */
 void images_job_begins(const struct apply *a, struct vm *vm, enum job_kind kind);
-/* D11: rejects a job that would end the last copy of a disk. */
+/* Rejects a job that would destroy the last copy of a disk (D11). */
 int images_check_job(struct apply *a, const struct vm *vm, enum job_kind kind);
-/* A job of the VM has ended. True: its agent refused it because of an image, and the operation has ended. */
+/* Handles a finished job of the VM. Returns true if the agent refused it because of an image, and the
+ * operation has therefore finished. */
 bool images_job_ended(struct apply *a, struct vm *vm, const struct job *j);
-/* D11: this job has to leave the VM running if an image has lost its name. */
+/* Whether the job must leave the VM running if one of its images has been deleted or replaced (D11). */
 bool images_job_is_guarded(const struct state *s, const struct vm *vm, enum job_kind kind, uint32_t node);
-/* Appends the disks of other VMs that may be overlays of this one's (IMAGE_OTHER), and their neighbours that
- * are not (IMAGE_SKIP). vm: NULL for one that is not added yet. thorough: an operator waits for the result.
- */
+/* Appends the disks of other VMs that may be overlays of this VM's disks (IMAGE_OTHER), and neighboring
+ * disks that are not (IMAGE_SKIP). vm is NULL for a VM that is not added yet. `thorough` lists more, for
+ * an operator's command. */
 void images_list_others(const struct state *s, const struct vm *vm, uint32_t node, bool thorough,
                         struct buf *out);
 
-/* ---- D11 ---- */
+/* ---- the last copy of a deleted image (D11) ---- */
 
-/* Only its QEMU still has the data of an image; *lost (may be NULL) gets the first such image. */
+/* Whether only the VM's QEMU still has the data of an image. *lost receives the first such image; `lost`
+ * may be NULL. */
 bool vm_is_last_copy(const struct state *s, const struct vm *vm, struct image_entry *lost);
-/* Why such a VM keeps running, and the commands that rescue its disk. False: it is not such a VM. */
+/* If the VM holds the last copy of an image, writes why it must keep running and how to rescue the data,
+ * and returns true. */
 bool last_copy_say(const struct state *s, const struct vm *vm, char why[TEXT_SIZE], char hint[TEXT_SIZE]);
-/* Rejects an operator's command that would end such a VM. */
+/* Rejects an operator's command that would stop a VM which holds the last copy of an image. */
 int last_copy_check(struct apply *a, const struct vm *vm);
-/* Fails an operation that would end such a VM, and begins none. True: nothing else is to be decided. */
+/* Fails an operation that would stop such a VM, and prevents a new one. Returns true if the caller must
+ * decide nothing more for the VM. */
 bool decide_last_copy(struct decide *d, const struct vm *vm, const struct op *o);
 
 #endif

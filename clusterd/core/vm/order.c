@@ -1,10 +1,10 @@
 /*
- * order.c - when a VM may start cold: after those that its owner has named (start_after), and as fast as its
- * volumes bear. What goes on from a saved state waits for neither: it ran a moment ago. Who others start
- * after is as important for its start as they are.
+ * order.c - decides when a VM may cold-start: after the VMs in its start_after setting, and within the
+ * start limits of its volumes. A restore waits for neither. A VM inherits the start priority of the VMs
+ * that depend on it.
  *
- * L1, L2: nobody waits for a VM that does not come: one that is off by its owner's wish, that is not started
- * again, or that has no place. For all others there is a time: start_after_timeout_ms.
+ * No VM waits for a VM that will not start: one that was stopped deliberately, is not restarted
+ * automatically, or fits on no node. Other waits are limited by start_after_timeout_ms (L1, L2).
  */
 #include "core/op/op.h"
 
@@ -13,7 +13,7 @@
 
 #include "common/units.h"
 
-#define CHAIN_MAX 20 /* VMs that start one after the other */
+#define CHAIN_MAX 20 /* longest chain of start_after dependencies */
 
 /* ---- the setting start_after ---- */
 
@@ -30,15 +30,16 @@ static bool names(const struct vm *vm, const char *name)
     return false;
 }
 
-/* The way from a VM to those that it starts after, and to those that they start after. */
+/* The current path of a depth-first search along start_after dependencies. */
 struct way {
     const char *goal;
     struct vm *vm[CHAIN_MAX + 1];
     unsigned n;
-    uint64_t mark; /* of the VMs that it has been to: nothing leads from them to the goal */
+    uint64_t mark; /* marks visited VMs from which the goal cannot be reached */
 };
 
-/* Whether it leads to the goal, or becomes longer than it may be. */
+/* Whether the dependencies in `list` lead to w->goal, which is a cycle, or form a chain longer than
+ * CHAIN_MAX. */
 static bool leads_back(const struct state *s, struct way *w, const char *list)
 {
     char name[NAME_SIZE];
@@ -113,9 +114,10 @@ void order_forget(struct state *s, const char *name)
     }
 }
 
-/* ---- who waits for whom ---- */
+/* ---- waiting for dependencies ---- */
 
-/* A drain that shuts it down starts it again elsewhere. */
+/* Whether the VM is running and its guest agent, if any, has reported. A VM that is being stopped does not
+ * count, because a drain may restart it elsewhere. */
 static bool is_up(const struct state *s, const struct vm *vm)
 {
     const struct op *o = state_op(s, vm->op);
@@ -131,7 +133,7 @@ static bool is_up(const struct state *s, const struct vm *vm)
     return false;
 }
 
-/* By what the state says. */
+/* Whether the VM is running or expected to start, judging only by the state. */
 static bool is_coming(const struct state *s, const struct vm *vm)
 {
     const struct op *o = state_op(s, vm->op);
@@ -143,7 +145,7 @@ static bool is_coming(const struct state *s, const struct vm *vm)
            (s->disarm.index == 0 && vm_comes_back(vm) && vm->tries < DRAIN_TRIES);
 }
 
-/* It starts cold, and has not waited long enough yet. */
+/* Whether start_after applies to the VM now: it needs a cold start, and its wait has not timed out. */
 static bool has_order(const struct state *s, const struct vm *vm)
 {
     const struct op *o;
@@ -189,14 +191,14 @@ void order_say_without(const struct state *s, const struct vm *vm, char why[TEXT
     }
 }
 
-/* ---- who starts first ---- */
+/* ---- priority inheritance ---- */
 
 uint32_t order_priority(const struct vm *vm)
 {
     return vm->ahead_of != NULL ? vm->ahead_of->set.priority : vm->set.priority;
 }
 
-/* What a VM starts after, and what that starts after, is as important as it; by NULL: no longer. */
+/* Gives the VM's dependencies, recursively, at least the priority of VM `by`. With `by` NULL, undoes that. */
 static void lift(const struct state *s, const struct vm *vm, const struct vm *by)
 {
     const char *at = vm->set.start_after;
@@ -244,7 +246,7 @@ void order_say_ahead(const struct vm *vm, char why[TEXT_SIZE])
     }
 }
 
-/* ---- stops ---- */
+/* ---- stop order ---- */
 
 const struct vm *order_stops_first(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
@@ -274,9 +276,9 @@ int deadline_order(struct apply *a)
     return 0;
 }
 
-/* ---- what a volume bears ---- */
+/* ---- start limits per volume ---- */
 
-/* The disk is the VM's first one there. */
+/* Returns the volume of this disk, or NULL if an earlier disk of the VM is on the same volume. */
 static const struct volume *volume_of(const struct state *s, const struct vm *vm, unsigned disk)
 {
     const struct volume *v = vm_volume(s, vm->disk[disk]);
@@ -287,7 +289,8 @@ static const struct volume *volume_of(const struct state *s, const struct vm *vm
     return v;
 }
 
-/* Starts whose agents are still at work on it: slow storage holds up the next ones by itself. */
+/* Counts the running start jobs on the volume. They carry over into the next window, so slow storage
+ * delays later starts automatically. */
 static uint32_t in_flight(const struct state *s, const struct volume *v)
 {
     uint32_t n = 0;
@@ -302,7 +305,7 @@ static uint32_t in_flight(const struct state *s, const struct volume *v)
     return n;
 }
 
-/* 0: there is no limit. A13: before level 6 nobody counts. */
+/* Returns starts_per_volume, or 0 for no limit. Levels below 6 do not count starts (A13). */
 static uint32_t most_starts(const struct state *s)
 {
     return s->level >= 6 ? s->opt.starts_per_volume : 0;
@@ -315,7 +318,7 @@ uint32_t order_most_starts(const struct state *s, const struct volume *v)
     return most != 0 && throttled == 0 ? 1 : throttled;
 }
 
-/* One step at a time, and with a gap between the two limits, so that a single slow write changes little. */
+/* Changes v->slow by one step at most, and with hysteresis, so that a single slow write has little effect. */
 uint32_t order_slow_after(const struct state *s, const struct volume *v, uint64_t latency_ms)
 {
     uint32_t limit_ms = s->level >= 7 && most_starts(s) != 0 ? s->opt.start_latency_ms : 0;
@@ -333,7 +336,7 @@ static int64_t window_left(const struct state *s, const struct volume *v)
     return v->starts > 0 && gone >= 0 && gone < BOOT_MS ? BOOT_MS - gone : 0;
 }
 
-/* The next starts are counted from this entry on. */
+/* Begins a new window for counting starts at this entry. */
 static void window_begin(struct apply *a, struct volume *v)
 {
     v->starts = in_flight(a->s, v);
@@ -406,7 +409,7 @@ static const struct volume *full_volume(const struct state *s, const struct vm *
     return NULL;
 }
 
-/* ---- decided ---- */
+/* ---- decisions ---- */
 
 bool order_lets(const struct decide *d, const struct vm *vm)
 {
@@ -419,7 +422,7 @@ void order_take(const struct decide *d, const struct vm *vm)
         struct volume *v = (struct volume *)(uintptr_t)volume_of(d->s, vm, i);
 
         if (v != NULL) {
-            v->booting++; /* its scratch is the round's */
+            v->booting++; /* a scratch field, valid only in this round */
         }
     }
 }

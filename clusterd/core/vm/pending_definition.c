@@ -1,7 +1,9 @@
 /*
- * pending_definition.c - a VM was added with a definition that is for later: it ran already, and not as it
- * was given; or it is installed first, as virt-install does it, and the second of its documents is for all
- * starts from then on.
+ * pending_definition.c - the two cases in which `vm add` creates a pending definition.
+ *
+ * If the VM is already running with a different definition, the one given to `vm add` applies from the
+ * next start. If the VM is installed first, as by virt-install, the second XML document applies after the
+ * installation.
  */
 #include "core/guest/guest.h"
 #include "core/op/op.h"
@@ -11,7 +13,8 @@
 
 #define PREFIX "next."
 
-/* S6: what the one writes to is all named by the other, so no disk that it names has moved since. */
+/* Whether d contains all of these disks. If not, a disk has moved, and a definition with the old disk must
+ * not be used (S6). */
 static bool has_disks_of(const struct vm_next *d, char (*disk)[PATH_SIZE], unsigned disks)
 {
     for (unsigned i = 0; i < disks; i++) {
@@ -22,9 +25,10 @@ static bool has_disks_of(const struct vm_next *d, char (*disk)[PATH_SIZE], unsig
     return true;
 }
 
-/* ---- it ran already ---- */
+/* ---- a VM that is already running ---- */
 
-/* The VM's own definition, which leaves it; NULL: out of memory, and it stays. */
+/* Moves the VM's current definition into a new struct vm_next. If memory runs out, returns NULL and leaves
+ * the VM unchanged. */
 static struct vm_next *leave(struct vm *vm)
 {
     struct vm_next *d = calloc(1, sizeof *d);
@@ -73,14 +77,15 @@ void given_compare(struct apply *a, struct vm *vm, struct vm_next *running)
     }
 }
 
-/* ---- it is installed first ---- */
+/* ---- a VM that is installed first ---- */
 
 bool given_has_key(const char *key)
 {
     return strncmp(key, PREFIX, sizeof PREFIX - 1) == 0;
 }
 
-/* An XML is longer than a pair's value may be: its parts stand one after the other. */
+/* Joins the XML from its "next.xml" pairs, because it is too long for one value. Returns an allocated
+ * string, or NULL. */
 static char *join_xml(const struct event *e)
 {
     struct buf b = BUF_INIT;

@@ -1,4 +1,4 @@
-/* default_volume.c - where incoming disks go if the command names no volume. */
+/* default_volume.c - the volume that receives incoming disks if a command names none. */
 #include "core/volume/default_volume.h"
 
 #include <string.h>

@@ -3,13 +3,13 @@
 
 #include "core/apply/apply.h"
 
-/* The node's setting, or else the cluster's (also for node 0). NULL: there is none. */
+/* Returns the node's default volume, or else the cluster's, or NULL. Node 0 selects the cluster's. */
 const char *default_volume(const struct state *s, uint32_t node);
-/* Whether a setting may change from `old` to `name`: 0, or rejected. */
+/* Validates a change of the setting from `old` to `name`. Returns 0, or rejects the command. */
 int default_volume_check(struct apply *a, const char *old, const char *name);
-/* `node set NODE default_volume=VALUE` */
+/* Applies `node set NODE default_volume=VALUE`. */
 int default_volume_set(struct apply *a, struct node *n, const char *value);
-/* The volume is removed. */
+/* Clears every setting that names this volume, because the volume is removed. */
 void default_volume_forget(struct state *s, const char *name);
 
 #endif

@@ -1,4 +1,7 @@
-/* lost_path_apply.c - which node has lost which volume, and what may follow from that (D8). */
+/*
+ * lost_path_apply.c - records which nodes have lost which volumes, and checks what the cluster may do
+ * about it (D8).
+ */
 #include "core/exclusive/exclusive_move.h"
 #include "core/fence/verify.h"
 #include "core/vm/images.h"
@@ -8,11 +11,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#define STALE_RESUMES 2      /* the first one may have failed just before the storage came back */
-#define VMS_NAMED     3      /* the others are counted */
-#define RETRY_MAX_MS  600000 /* the longest pause between two fences for a loss */
+#define STALE_RESUMES 2      /* the first resume may have failed just before the storage came back */
+#define VMS_NAMED     3      /* VMs named in a message; the others are only counted */
+#define RETRY_MAX_MS  600000 /* longest delay between two fence attempts for one loss */
 
-/* ---- lost, and there again ---- */
+/* ---- losing and regaining access ---- */
 
 void volume_lose(struct apply *a, struct volume *v, uint32_t node)
 {
@@ -24,7 +27,7 @@ void volume_lose(struct apply *a, struct volume *v, uint32_t node)
     if ((v->lost & bit) != 0) {
         return;
     }
-    v->written = 0; /* who has it writes to it once more: it may be the storage itself that has failed */
+    v->written = 0; /* the others must write again: the storage itself may have failed */
     v->lost |= bit;
     v->lost_at[node] = a->index;
     v->lost_ms[node] = a->e->time_ms;
@@ -48,8 +51,8 @@ static void forget(struct volume *v, uint32_t node)
     v->written = v->lost != 0 ? v->written : 0;
 }
 
-/* What waits there for its disk, or for a word of it, need not wait any longer. all: also what is not to
- * move. */
+/* Cancels the retry delays of the node's VMs on the volume: of all, or only of those with
+ * storage_loss=move. */
 static void wake(struct apply *a, const struct volume *v, uint32_t node, bool all)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
@@ -93,7 +96,7 @@ void volume_dies(struct apply *a, struct volume *v, uint32_t node)
         struct claim *c = vm_claim(a->s->vm[i], node);
 
         if (c != NULL && has_all_on(a->s, a->s->vm[i], v)) {
-            c->unflushed = false; /* what the kernel had of it went with the mount */
+            c->unflushed = false; /* the kernel dropped its unwritten data with the mount */
         }
     }
 }
@@ -125,7 +128,7 @@ void loss_fence_fails(struct state *s, uint32_t node)
     }
 }
 
-/* As long as storage_loss_ms says, and twice that after each fence that has failed. */
+/* Returns the delay before VMs are moved: storage_loss_ms, doubled after each failed fence. */
 static uint32_t loss_ms(const struct state *s, const struct volume *v, uint32_t node)
 {
     uint64_t ms = s->opt.storage_loss_ms;
@@ -156,8 +159,7 @@ int deadline_loss(struct apply *a)
 
             if ((name_hash(v->name) ^ id) == a->e->id && v->lost_at[id] == a->e->index) {
                 v->lost_long |= NODE_BIT(id);
-                v->written =
-                    0; /* D8: only who writes to it now shows that it is this node's way that is lost */
+                v->written = 0; /* only a new write shows that just this node is affected (D8) */
                 wake(a, v, id, false);
                 return 0;
             }
@@ -169,7 +171,7 @@ int deadline_loss(struct apply *a)
 
 /* ---- open files that fail on storage that works ---- */
 
-/* L2: counts one restart, unless that would exceed restart_limit within restart_window_ms. */
+/* Counts one restart, unless that would exceed restart_limit within restart_window_ms (L2). */
 static bool take_restart(struct apply *a, struct vm *vm)
 {
     if (!vm_comes_back(vm)) {
@@ -177,7 +179,7 @@ static bool take_restart(struct apply *a, struct vm *vm)
     }
     vm_count_restart(a, vm);
     if (vm->restarts > vm->set.restart_limit) {
-        vm->restarts--; /* it stays paused, and is not a failed VM if it resumes after all */
+        vm->restarts--; /* the VM stays paused, and may still resume */
         return false;
     }
     return true;
@@ -205,7 +207,7 @@ bool vm_has_stale_files(const struct vm *vm)
     return vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED && vm->claim[0].stale_resumes >= STALE_RESUMES;
 }
 
-/* ---- what it means for a VM ---- */
+/* ---- consequences for a VM ---- */
 
 const struct volume *vm_lost_volume(const struct state *s, const struct vm *vm, uint32_t node)
 {
@@ -228,7 +230,7 @@ bool vm_moves_on_loss(const struct state *s, const struct vm *vm)
                                                    : vm->set.storage_loss == VM_LOSS_MOVE;
 }
 
-/* Another node that is there has it, and has written to it since the loss has lasted for long. */
+/* Whether another online node has written to the volume since storage_loss_ms expired. */
 static bool others_write(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (node_set left = v->written & v->online & ~NODE_BIT(node); left != 0; left &= left - 1) {
@@ -244,7 +246,7 @@ bool vm_leaves_loss(const struct state *s, const struct vm *vm, uint32_t node)
     bool leaves = false;
 
     if (vm_is_last_copy(s, vm, NULL)) {
-        return false; /* D11: it cannot move, and a fence would lose its disk */
+        return false; /* the VM cannot migrate, and fencing would destroy its disk (D11) */
     }
     for (unsigned i = 0; i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
@@ -260,10 +262,10 @@ bool vm_leaves_loss(const struct state *s, const struct vm *vm, uint32_t node)
     return leaves && vm_moves_on_loss(s, vm) && vm_comes_back(vm) && !vm->suspended;
 }
 
-/* ---- what it means for the node ---- */
+/* ---- consequences for the node ---- */
 
-/* One at a time: another node that is lost, was fenced and is not back, or is being emptied for the same
- * reason. */
+/* Returns another node that is lost, still offline after fencing, or being drained after storage loss.
+ * Only one failing node is handled at a time. */
 static const struct node *other_trouble(const struct state *s, const struct node *n)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -280,14 +282,14 @@ static const struct node *other_trouble(const struct state *s, const struct node
     return NULL;
 }
 
-/* S2: the others are a majority of all without it. */
+/* Whether the other nodes and the witness are a majority without this node (S2). */
 static bool keeps_quorum(const struct state *s, const struct node *n)
 {
     const struct volume *v = state_volume(s, s->witness.volume);
     unsigned all = s->witness.index != 0, left = all;
 
     if (v != NULL && (v->online & ~NODE_BIT(n->id)) == 0) {
-        left = 0; /* A12: nobody else has the witness */
+        left = 0; /* no other node can reach the witness (A12) */
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         all += s->node[id].id != 0;
@@ -296,8 +298,8 @@ static bool keeps_quorum(const struct state *s, const struct node *n)
     return 2 * left > all;
 }
 
-/* A VM that a fence of the node would cost its memory, though its owner does not want that, or it could go
- * on. */
+/* Whether this VM prevents the evacuation: it is to wait for its volume or, with `fence`, it is a healthy
+ * VM that has not left yet. */
 static bool is_spared(const struct state *s, const struct vm *vm, const struct node *n, bool fence,
                       char why[TEXT_SIZE])
 {
@@ -358,7 +360,7 @@ bool loss_allows(const struct state *s, const struct node *n, bool fence, char w
     return false;
 }
 
-/* ---- in words ---- */
+/* ---- messages ---- */
 
 void loss_say(const struct state *s, const struct volume *v, uint32_t node, char out[TEXT_SIZE])
 {

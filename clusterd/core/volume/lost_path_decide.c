@@ -1,6 +1,6 @@
 /*
- * decide/lost_path.c - VMs whose node has lost its way to their volume (D8): they wait, move live, or the
- * node is emptied of all others and fenced.
+ * lost_path_decide.c - decides what happens to VMs whose node has lost access to their volume (D8). They
+ * wait or migrate live, or the node is drained of all other VMs and then fenced.
  */
 #include "core/exclusive/exclusive_move.h"
 #include "core/vm/images.h"
@@ -13,11 +13,11 @@
 
 #include "common/units.h"
 
-#define LIVE_TRIES 2 /* another target each time */
+#define LIVE_TRIES 2 /* each attempt prefers a different target */
 
-/* ---- one VM ---- */
+/* ---- decisions for one VM ---- */
 
-/* Of the moves away from there that were begun for this loss, those that have failed. */
+/* Counts the VM's failed live migrations off the node since this loss. *tried receives their targets. */
 static unsigned live_tries(const struct state *s, const struct vm *vm, uint32_t node, node_set *tried)
 {
     const struct volume *v = vm_lost_volume(s, vm, node);
@@ -36,7 +36,7 @@ static unsigned live_tries(const struct state *s, const struct vm *vm, uint32_t 
     return tries;
 }
 
-/* L2: it is not only that nothing has been tried yet. */
+/* Whether a live migration is still worth trying. The attempts are limited (L2). */
 static bool may_move_live(const struct state *s, const struct vm *vm, uint32_t node, node_set *tried)
 {
     const struct claim *c = vm_claim(vm, node);
@@ -47,7 +47,7 @@ static bool may_move_live(const struct state *s, const struct vm *vm, uint32_t n
         return false;
     }
     if (s->level >= EXCLUSIVE_MOVE_LEVEL && vm_exclusive(s, vm) != NULL) {
-        return false; /* D13: a stalled VM cannot take its exclusive volume along */
+        return false; /* a stalled VM cannot take its exclusive volume along (D13) */
     }
     return c->obs != OBS_UNKNOWN || (tries == 0 && vm->unclear_looks < UNCLEAR_LOOKS_STOP);
 }
@@ -88,7 +88,7 @@ static void move_live(struct decide *d, const struct vm *vm, const struct volume
     bool soon = false;
     uint32_t to = place_choose(d, vm, &p, &soon, why);
 
-    if (to == 0 && tried != 0) { /* none is left but those where it has failed */
+    if (to == 0 && tried != 0) { /* only the failed targets remain, so try them again */
         p.tried = 0;
         to = place_choose(d, vm, &p, &soon, why);
     }
@@ -121,8 +121,8 @@ bool decide_loss(struct decide *d, const struct vm *vm)
     }
     if (!vm_leaves_loss(d->s, vm, node)) {
         note_waits(d, vm, v, node);
-        /* Its disk is tried now and then: what is mounted there may work all the same. But a QEMU that hangs
-         * in its kernel can move no more. */
+        /* A VM that stays is resumed periodically, because the mount may work after all. A VM that is to
+         * move is not, because a QEMU that hangs in the kernel can no longer migrate. */
         return vm->wait || vm_moves_on_loss(d->s, vm);
     }
     if (decide_paused(d)) {
@@ -139,8 +139,8 @@ bool decide_loss(struct decide *d, const struct vm *vm)
 }
 
 /*
- * A resume has failed since the volume works again: QEMU cannot go on with the files that it has open, and
- * nothing reaches the storage by them. That it has them open keeps the volume from being mounted anew.
+ * Applies if a resume has failed since the storage came back. QEMU can then neither read nor write through
+ * its open files, and they prevent a new mount of the volume.
  */
 bool decide_dead_mount(struct decide *d, const struct vm *vm)
 {
@@ -171,9 +171,9 @@ bool decide_dead_mount(struct decide *d, const struct vm *vm)
 }
 
 /*
- * D8: after an expired lease the NFS client marks QEMU's locks as lost, and every read or write through its
- * open files fails from then on. The volume works, so only a new QEMU helps. It starts like any other, once
- * this one is known to be gone (C1).
+ * After an expired lease, the NFS client marks QEMU's locks as lost, and all I/O through its open files
+ * fails from then on (D8). The volume works, so only a new QEMU process helps. It starts as usual, once
+ * the old one is known to be gone (C1).
  */
 bool decide_stale_files(struct decide *d, const struct vm *vm)
 {
@@ -211,7 +211,7 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
     return true;
 }
 
-/* ---- its node ---- */
+/* ---- decisions for the node ---- */
 
 static bool has_long_loss(const struct state *s, uint32_t node)
 {
@@ -223,7 +223,7 @@ static bool has_long_loss(const struct state *s, uint32_t node)
     return false;
 }
 
-/* The first VM that nothing but a fence of the node brings elsewhere; NULL: none. */
+/* Returns the first VM that can leave the node only through fencing, or NULL. */
 static const struct vm *stuck_on(const struct state *s, uint32_t node)
 {
     node_set tried;
@@ -250,7 +250,7 @@ bool members_suffice(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
     return 2 * left > all;
 }
 
-/* L2: for this loss an operator has called it off. */
+/* Whether an operator has cancelled the drain for this loss. It is then not begun again (L2). */
 static bool is_called_off(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
     const struct volume *v = vm_lost_volume(s, vm, node);
@@ -278,7 +278,7 @@ bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool a
     bool fit = true, soon = false;
     char reason[TEXT_SIZE];
 
-    d->live_closed = 0; /* after the fence they start cold, so a node without live migration can take them */
+    d->live_closed = 0; /* after the fence they cold-start, which needs no live migration */
     for (unsigned i = 0; i < d->s->vms && fit; i++) {
         const struct vm *vm = d->s->vm[i];
         uint32_t to;
@@ -301,7 +301,7 @@ bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool a
     return fit;
 }
 
-/* D5: the VM cannot leave the node, because a stalled VM keeps their exclusive volume there. */
+/* Whether the VM cannot leave the node, because a stalled VM keeps their exclusive volume there (D5). */
 static bool is_tied_to_stalled(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
     struct volume_group g;
@@ -321,7 +321,8 @@ static bool is_tied_to_stalled(const struct state *s, const struct vm *vm, uint3
     return false;
 }
 
-/* All others can leave it. drain: the one that runs, or would. */
+/* Whether all VMs that are not stalled can leave the node in this running or assumed drain. *rest says
+ * whether any such VM remains. */
 static bool others_can_leave(struct decide *d, const struct op *drain, bool *rest, char why[TEXT_SIZE])
 {
     char note[TEXT_SIZE];
@@ -370,8 +371,8 @@ static bool is_possible(struct decide *d, const struct vm *stuck, const struct o
     return possible;
 }
 
-/* The drain is unmounting an exclusive volume. VMs that have left may be paused until then, and a fence that
- * fails would keep them so. */
+/* Whether the drain is still unmounting an exclusive volume. VMs that have left may be paused until then,
+ * and a failed fence would keep them paused. */
 static bool awaits_unmount(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
@@ -405,7 +406,7 @@ static struct op drain_for_loss(uint32_t node)
     return (struct op){.kind = OP_DRAIN, .node = node, .blocked = "wait", .flags = EVF_LOSS};
 }
 
-/* The VM for whose sake the node is to be emptied now; NULL: none, or the note says what is in the way. */
+/* Returns the stalled VM for which the node must be drained now, or NULL. Records any obstacle in d->note. */
 static const struct vm *empties(struct decide *d, const struct node *n)
 {
     const struct op would = drain_for_loss(n->id);

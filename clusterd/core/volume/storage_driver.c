@@ -16,7 +16,8 @@ static bool is_ceph_pool(const struct volume *v)
     return strncmp(v->source, "rbd:", strlen("rbd:")) == 0;
 }
 
-/* qemu-img cannot read a libvirt secret, and the agent has no target driver for GlusterFS. */
+/* Whether disks can only be copied from this volume, not to it: qemu-img cannot read a libvirt secret, and
+ * the agent has no target driver for GlusterFS. */
 static bool is_source_only(const struct volume *v)
 {
     return v->secret[0] != '\0' || strncmp(v->source, "gluster:", strlen("gluster:")) == 0;

@@ -15,7 +15,7 @@ enum storage_capability {
     STORAGE_COPY_INTO = 1 << 2, /* an existing disk that the operator names can receive a copy */
     STORAGE_TRACK = 1 << 3,     /* a disk can store a bitmap of its changes while the VM is off */
     STORAGE_TWO_HOSTS = 1 << 4, /* two hosts can have a disk open, as during a live migration */
-    STORAGE_HAND_OVER = 1 << 5, /* one host has it at a time, and can pass it to another (D5) */
+    STORAGE_HAND_OVER = 1 << 5, /* one host mounts the volume at a time, and can pass it on (D5) */
     STORAGE_ACTIVATE = 1 << 6,  /* disks are activated per host, and one host at a time changes them (D6) */
 };
 

@@ -1,4 +1,7 @@
-/* volume_accept.c - which storage is accepted as a volume: at a mount, or by an operator's command (D9). */
+/*
+ * volume_accept.c - decides which storage counts as a volume, when a node mounts it or an operator runs
+ * `volume accept` (D9).
+ */
 #include "core/volume/volume_identity.h"
 
 #include <string.h>
@@ -34,7 +37,7 @@ bool identity_accepts(const struct volume *v, const struct job *j)
            j->id > v->id.accepted_at;
 }
 
-/* The storage that this node sees is the volume from now on. All other nodes are verified against it. */
+/* Makes the storage that this node sees the volume. All other nodes are then verified against it. */
 static void take_as_is(struct volume *v, uint32_t node)
 {
     nonce_abandon_round(v);
@@ -54,7 +57,7 @@ static void mounted(struct apply *a, struct volume *v, const struct job *j, bool
 
     identity_forget(v, j->node);
     if (volume_is_exclusive(v)) {
-        v->id.different = 0; /* the other nodes are checked when they mount it next */
+        v->id.different = 0; /* the other nodes are checked at their next mount */
     }
     if (accepted) {
         take_as_is(v, j->node);
@@ -73,7 +76,7 @@ static void mount_failed(struct apply *a, struct volume *v, const struct job *j)
     node_set bit = NODE_BIT(j->node);
 
     if (identity_accepts(v, j)) {
-        v->id.accepted &= ~bit; /* the operator's decision was about the storage as it was then */
+        v->id.accepted &= ~bit; /* the operator's acceptance covers only one attempt */
     }
     v->id.different &= ~bit;
     v->id.different |= event_get(a->e, "different") != NULL ? bit : 0;
@@ -108,7 +111,7 @@ bool identity_is_other_storage(const struct event *e)
 
 /* ---- volume accept ---- */
 
-/* A VM that would be cut off from its disks if the storage of that node became the volume. */
+/* Returns a VM that would lose its disks if that node's storage became the volume, or NULL. */
 static const struct vm *runs_elsewhere(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (unsigned i = 0; i < s->vms; i++) {
@@ -155,7 +158,8 @@ static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
     return a->out->rc;
 }
 
-/* The node that has it mounted; otherwise the one where the operator has typed the command, if possible. */
+/* Chooses among the nodes that see different storage. Prefers those that have mounted it, and then the
+ * node where the command was given. */
 static uint32_t default_node(const struct volume *v, uint32_t origin)
 {
     node_set nodes = (v->id.different & v->online) != 0 ? v->id.different & v->online : v->id.different;

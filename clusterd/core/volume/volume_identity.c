@@ -95,7 +95,8 @@ bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t nod
     return false;
 }
 
-/* The job's agent looks up files of the VM by path, and would find them on whatever is mounted then. */
+/* Whether the job's agent opens files of the VM on the volume by path. It would find them on whatever is
+ * mounted at that time. */
 static bool job_opens(const struct job *j, const struct vm *vm, const struct volume *v)
 {
     if (j->kind == JOB_START || j->kind == JOB_RESTORE || j->kind == JOB_TAKE_OVER) {
@@ -152,10 +153,10 @@ int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
         if (v != NULL && volume_is_exclusive(v) && exclusive_comes_along(a, vm)) {
-            continue; /* D13: it is checked before the VM resumes */
+            continue; /* checked before the VM resumes (D13) */
         }
-        /* D9: the VM could start from a copy of its disks. A copy may still be mounted where the volume
-         * failed. */
+        /* The VM could start from a copy of its disks (D9). A copy may still be mounted on a node where
+         * the volume has failed. */
         if (v != NULL && ((v->id.has_nonce ? ~volume_usable(v) : v->id.different) & NODE_BIT(node)) != 0) {
             return reject(a, RC_REFUSED,
                           "node '%s' has not confirmed that it sees the shared storage of volume '%s' (D9)",

@@ -10,15 +10,15 @@ uint32_t nonce_writer(const struct volume *v)
     if (!v->id.has_nonce || v->removing) {
         return 0;
     }
-    /* D9: an unverified node may have mounted a fresh copy. It writes only when no node is verified. */
+    /* An unverified node may have mounted a fresh copy, so it writes only if no node is verified (D9). */
     if (volume_verified(v) != 0) {
         return node_set_first(volume_usable(v));
     }
     return v->id.disputed && __builtin_popcountll(mounted) < 2 ? 0 : node_set_first(mounted & ~v->id.unknown);
 }
 
-/* The nodes whose read can still decide the open round. A verified node is awaited even if its last read
- * failed: otherwise a writer on a copy would confirm its own nonce. */
+/* Returns the nodes whose read can still decide the open round. A verified node is awaited even if its
+ * last read failed, because otherwise a writer on a copy would confirm its own nonce. */
 static node_set awaited(const struct volume *v)
 {
     node_set readers = volume_verified(v) | (v->online & v->id.eligible & ~v->id.unknown);
@@ -43,7 +43,8 @@ uint64_t nonce_expected(const struct volume *v, uint32_t node)
     if (v->id.writer == 0 || v->id.writer == node || !v->id.written) {
         return v->id.current;
     }
-    /* One verified reader is enough unless it disagrees, so a round has three entries in any cluster. */
+    /* One verified reader is enough unless it disagrees, so a round needs three journal entries in a
+     * cluster of any size. */
     others = volume_usable(v) & ~NODE_BIT(v->id.writer);
     return (awaited(v) & NODE_BIT(node)) != 0 &&
                    ((others & NODE_BIT(node)) == 0 || node == node_set_first(others) || v->id.dissent != 0)
@@ -56,7 +57,8 @@ static bool confirms(const struct volume *v, uint32_t node, uint64_t found)
     return v->id.writer != 0 && v->id.writer != node && v->id.written && found >= v->id.pending;
 }
 
-/* D9: the nonce was announced after the node had mounted the volume, and is current now. */
+/* Whether this read verifies the node: the nonce was announced after the node mounted the volume, and is
+ * current now (D9). */
 static bool verifies(const struct volume *v, uint32_t node, uint64_t found)
 {
     return (v->id.unverified & v->id.eligible & NODE_BIT(node)) != 0 && v->id.current >= v->id.pending &&
@@ -106,7 +108,7 @@ void identity_differs(struct apply *a, struct volume *v, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
 
-    if (volume_is_exclusive(v)) { /* D5: it stays mounted, and keeps its claim */
+    if (volume_is_exclusive(v)) { /* the volume stays mounted, and the node keeps its claim (D5) */
         identity_forget(v, node);
     } else {
         volume_forget(v, node);
@@ -128,7 +130,7 @@ static void make_current(struct volume *v)
     close_round(v);
 }
 
-/* Ends the round when no second node has found the written nonce and none is left to look for it. */
+/* Closes the round if no second node has found the written nonce, and no node is left to read it. */
 static void settle(struct apply *a, struct volume *v)
 {
     uint32_t writer = v->id.writer, dissenter = node_set_first(v->id.dissent);
@@ -139,8 +141,8 @@ static void settle(struct apply *a, struct volume *v)
     if (__builtin_popcountll(v->id.dissent) > 1) {
         identity_differs(a, v, writer);
     } else if (dissenter != 0) {
-        /* D9: one against one. Either node may have the copy, so no VM starts until two nodes agree again or
-         * an operator decides. */
+        /* Two nodes disagree, and either may have the copy. No VM starts until two nodes agree again or an
+         * operator decides (D9). */
         make_current(v);
         v->id.unverified |= NODE_BIT(writer);
         v->id.eligible = 0;
@@ -219,7 +221,8 @@ static void on_written(struct apply *a, struct volume *v)
     }
 }
 
-/* Without a new nonce the current one has to do: a full volume must not keep its VMs from starting. */
+/* Without a new nonce, the current one must suffice, so that a full volume does not prevent its VMs from
+ * starting. */
 static void on_full(struct volume *v)
 {
     v->id.unverified &= v->id.disputed ? ~(node_set)0 : ~v->id.eligible;
@@ -274,7 +277,7 @@ static int apply_step(struct apply *a, struct volume *v)
         on_unknown(a, v);
         break;
     case NONCE_REMOUNTED:
-        volume_forget(v, a->e->node); /* it is started again there, and verified like any new mount */
+        volume_forget(v, a->e->node); /* the node mounts it again, and is verified again */
         break;
     case NONCE_STEPS:
         break;
