@@ -1,4 +1,4 @@
-/* disk_fence.c - what a fence device that cuts disks off proves, and for which VMs (D7). */
+/* disk_fence.c - determines which volumes and VMs are covered by fencing that blocks disk access (D7). */
 #include "core/fence/disk_fence.h"
 #include "core/fence/fence.h"
 
@@ -68,9 +68,9 @@ bool node_is_cut_off(const struct state *s, uint32_t node)
     return false;
 }
 
-/* ---- disks, by their world wide names: hexadecimal digits, the same on all hosts ---- */
+/* ---- LUNs, identified by world wide names, which are the same on all hosts ---- */
 
-/* The device's agent works on that disk when this node is its target. */
+/* Whether the device's `devices` parameter for this node lists the LUN. */
 static bool fence_has_lun(const struct state *s, const struct fence_device *f, uint32_t node, const char *lun,
                           size_t len)
 {
@@ -91,7 +91,7 @@ static bool fence_has_lun(const struct state *s, const struct fence_device *f, u
     return false;
 }
 
-/* The next of a volume's disks; NULL: there are no more. */
+/* Returns the next LUN of a space-separated list and its length, or NULL at the end. */
 static const char *next_lun(const char **at, size_t *len)
 {
     const char *lun = *at;
@@ -132,7 +132,7 @@ bool fence_has_disk(const struct state *s, const struct fence_device *f, const c
     return false;
 }
 
-/* Some device has cut that disk off from the node; or could, if `could`. */
+/* Whether some device has blocked the node's access to the LUN or, with `could`, is able to block it. */
 static bool lun_is_cut(const struct state *s, uint32_t node, const char *lun, size_t len, bool could)
 {
     for (unsigned i = 0; i < s->fences; i++) {
@@ -152,7 +152,7 @@ bool volume_is_cut_off(const struct state *s, const struct volume *v, uint32_t n
     size_t len;
 
     if (v->luns[0] == '\0' || (v->on_luns & NODE_BIT(node)) == 0) {
-        return false; /* it is on no disk that the node knows by name: NFS, say */
+        return false; /* the node knows no LUNs for this volume, as with NFS */
     }
     while ((lun = next_lun(&at, &len)) != NULL) {
         if (!lun_is_cut(s, node, lun, len, could)) {
@@ -165,7 +165,7 @@ bool volume_is_cut_off(const struct state *s, const struct volume *v, uint32_t n
 bool vm_is_cut_off(const struct state *s, const struct vm *vm, uint32_t node)
 {
     if (!node_is_cut_off(s, node) || vm->copy != NULL || vm->disks == 0) {
-        return false; /* files that move are in two places */
+        return false; /* during a storage migration, the files are in two places */
     }
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
@@ -177,7 +177,7 @@ bool vm_is_cut_off(const struct state *s, const struct vm *vm, uint32_t node)
     return true;
 }
 
-/* ---- what a node says of the disks that a volume lies on ---- */
+/* ---- the LUNs that nodes report for a volume ---- */
 
 bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns)
 {
@@ -188,8 +188,8 @@ bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns)
     return same != known || (first && !same);
 }
 
-/* The first that knows them says which they are. Who has others, or none, is not cut off with them: it may
- * reach the same files through another host. */
+/* The first node that reports LUNs sets the volume's list. A node that reports other LUNs, or none, is not
+ * covered by disk fencing, because it may reach the same files through another host. */
 void volume_note_luns(struct volume *v, uint32_t node, const char *luns)
 {
     bool some = luns != NULL && luns[0] != '\0' && strlen(luns) < sizeof v->luns;
@@ -201,9 +201,8 @@ void volume_note_luns(struct volume *v, uint32_t node, const char *luns)
     v->on_luns |= some && strcmp(luns, v->luns) == 0 ? NODE_BIT(node) : 0;
 }
 
-/* ---- keys ---- */
+/* ---- reservation keys ---- */
 
-/* The nodes that have not tried to register theirs since they booted. */
 node_set fence_awaits_keys(const struct state *s, const struct fence_device *f)
 {
     return fence_has_keys(s, f) ? f->nodes & ~(f->keyed | f->failed | f->cut) : 0;

@@ -1,16 +1,17 @@
 /*
- * disk_fence.h - D7: fence devices that take a node's disks away and leave its power on (fence_scsi, …).
+ * disk_fence.h - fence devices that block a node's disk access but leave it powered on, such as fence_scsi
+ * (D7). The code calls such a node "cut off".
  *
- * The node's QEMU processes run on, and cannot write there any more. So such a fence frees only VMs all of
- * whose files lie on the disks that were cut off, and only once the node has had the time in which it ends
- * its VMs itself (S2). All other claims stay until the node's power is off, or it is back.
+ * The node's QEMU processes keep running, but can no longer write to those disks. This kind of fencing
+ * therefore releases a VM only if all its files are on the blocked disks, and only after the node has had
+ * time to stop its VMs itself (S2). All other claims stay until the node is powered off or returns.
  *
- * Which disks a volume lies on is what the node itself has said of it (volume->luns). What was not said, or
- * cannot be compared, is not cut off.
+ * Each node reports which LUNs hold a volume (volume->luns). A volume whose LUNs are unknown, or cannot be
+ * compared, does not count as blocked.
  *
- * SCSI's persistent reservations let only those write that have registered a key. So a node registers its own
- * after each boot (JOB_KEY), before it gets VMs that need it. One that was cut off does not before it has
- * booted: it may have old writes left.
+ * SCSI persistent reservations allow writes only from hosts that have registered a key. A node therefore
+ * registers its key after each boot (JOB_KEY), before it gets VMs that need the key. A fenced node must
+ * reboot first, because it may still have old writes queued.
  */
 #ifndef CLUSTERD_CORE_DISK_FENCE_H
 #define CLUSTERD_CORE_DISK_FENCE_H
@@ -18,68 +19,73 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-/* Its agent does not switch the power off. */
+/* Whether the device blocks disk access instead of cutting the power. */
 bool fence_cuts_disks(const struct state *s, const struct fence_device *f);
-/* … and nodes have to register a key with it. */
+/* Whether the device uses SCSI reservations, for which each node must register a key. */
 bool fence_has_keys(const struct state *s, const struct fence_device *f);
-/* How many devices switch the node's power. */
+/* Counts the fence devices that can power the node off. */
 unsigned fences_of_power(const struct state *s, uint32_t node);
-/* The next device of a level that does (state_fence_next()). */
+/* Like state_fence_next(), but returns only devices that cut the power. */
 const struct fence_device *fence_power_next(const struct state *s, uint32_t node, uint32_t level,
                                             const char *after);
-/* The nodes that can run its agent and those of its level, as far as they need the disks themselves. */
+/* Returns the nodes that can run the agents of f's fence level. An agent that uses reservation keys can
+ * run only on its device's own nodes, because it needs access to the disks. */
 node_set fence_hands(const struct state *s, const struct fence_device *f, uint32_t target);
-/* That level was successful, and can do no more for this loss. */
+/* Whether every device of this fence level has already blocked the node's disk access. */
 bool fence_level_is_over(const struct state *s, uint32_t node, uint32_t level);
-/* Some device has cut it off since it booted. */
+/* Whether any device has blocked the node's disk access since the node booted. */
 bool node_is_cut_off(const struct state *s, uint32_t node);
 
-/* Nothing that runs there can write to the volume; or could once all devices had cut off what they can. */
+/* Whether fencing has blocked the node's writes to the whole volume. With `could`, whether the devices
+ * that use reservation keys would be able to do so. */
 bool volume_is_cut_off(const struct state *s, const struct volume *v, uint32_t node, bool could);
-/* The rule: nothing that runs there can write to a file of the VM. */
+/* Whether fencing has blocked the node's writes to all files of the VM, as D7 requires. */
 bool vm_is_cut_off(const struct state *s, const struct vm *vm, uint32_t node);
 
-/* A disk that the volume lies on is one that the device cuts off from this node. */
+/* Whether the device controls the node's access to at least one LUN of the volume. */
 bool fence_has_volume(const struct state *s, const struct fence_device *f, const struct volume *v,
                       uint32_t node);
-/* … or that some file of the VM does. */
+/* Whether the device controls the node's access to a volume of the VM. */
 bool vm_is_behind(const struct state *s, const struct vm *vm, const struct fence_device *f, uint32_t node);
-/* The device registers keys on this block device, as far as its path or its volume shows. */
+/* Whether the device registers keys on this block device, as far as its path or its volume shows. */
 bool fence_has_disk(const struct state *s, const struct fence_device *f, const char *path);
-/* What the node has said of the disks that a volume lies on; NULL or "": nothing. */
+/* Records the LUNs that the node reports for the volume. NULL or "" means that it knows none. */
 void volume_note_luns(struct volume *v, uint32_t node, const char *luns);
-/* Whether that would change anything. */
+/* Whether volume_note_luns() would change anything. */
 bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns);
 
-/* The device's nodes that have not tried to register their keys since they booted. */
+/* Returns the device's nodes that have not tried to register their keys since they booted. */
 node_set fence_awaits_keys(const struct state *s, const struct fence_device *f);
-/* … of any device: until then its disks may refuse what it writes. */
+/* Whether the node still has to register a key for some device. Until then, the disks may reject its
+ * writes. */
 bool node_awaits_keys(const struct state *s, uint32_t node);
-/* The device whose key the node lacks for this VM; NULL: none. */
+/* Returns a device whose key the node must register before it can run the VM, or NULL. */
 const struct fence_device *vm_lacks_key(const struct state *s, const struct vm *vm, uint32_t node);
-/* The nodes that lack one. */
+/* Returns the nodes that lack a key which the VM needs. */
 node_set vm_keyless(const struct state *s, const struct vm *vm);
 
-/* ---- facts (apply/disk_fence.c) ---- */
+/* ---- applying events (disk_fence_apply.c) ---- */
 
-/* A fence job begins: whether its target still has its keys is not known from now on. */
+/* Called when a fence job begins. The target's keys no longer count as registered. */
 void disk_fence_begins(struct state *s, const struct fence_device *f, uint32_t node);
-/* One has ended well. True: all that it proves is that disks were cut off. */
+/* Applies a successful fence job. Returns false if the job cut the power, which the caller must record;
+ * true if the job only concerned disk access. */
 bool disk_fence_result(struct apply *a, struct node *n, const struct job *j);
-/* A lost node has had the time in which it ends its VMs (S2). */
+/* Applies DL_ENDED: a lost node has had enough time to stop its VMs itself (S2). */
 int deadline_ended(struct apply *a);
 void disk_fence_node_up(struct state *s, uint32_t node, bool new_boot);
-/* The node is no member any more. */
+/* Clears the fencing records of a node that was removed from the cluster. */
 void disk_fence_forget(struct state *s, uint32_t node);
-/* A job that registers a node's key is decided; its end; the pause after one that failed is over. */
+/* These apply the steps of a key registration (JOB_KEY): its start, its result (`why` is NULL on success),
+ * and the expiry of the retry delay. */
 int check_key_job(struct apply *a, const struct fence_device *f);
 void key_result(struct apply *a, const struct job *j, const char *why);
 int deadline_unkeyed(struct apply *a);
-/* The device does not know the key of a node any more that had one: all register theirs again. */
+/* Makes all nodes register their keys again, because a registered key has vanished from the disks. */
 void disk_fence_keys_lost(struct apply *a, const char *device);
 /*
- * Refuses a device whose first key would shut out VMs that run on its disks now, and to lose one that still
- * keeps a node out. f: the new one, or NULL; old: the one that goes, or NULL.
+ * Checks the addition of device f and the removal of device `old`; either may be NULL. Rejects a new
+ * device whose first key would lock out running VMs, and the removal of a device that still blocks a node.
  */
 int check_disk_fence(struct apply *a, const struct fence_device *f, const struct fence_device *old);
 

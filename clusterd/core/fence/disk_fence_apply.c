@@ -1,13 +1,14 @@
-/* disk_fence_apply.c - disks that were cut off from a node, and keys that nodes register for theirs (D7). */
+/* disk_fence_apply.c - applies the results of disk fencing and of reservation key registrations (D7). */
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/guest/guest.h"
 
 #include <string.h>
 
-/* ---- cut off ---- */
+/* ---- blocked disk access ---- */
 
-/* Both have to be so, in whatever order they come: its disks are cut off, and it has ended its VMs. */
+/* Releases the claims of the node's VMs once both conditions hold, in either order: its disk access is
+ * blocked, and it has had time to stop its VMs. */
 static void free_vms(struct apply *a, struct node *n)
 {
     if (n->ended && node_is_cut_off(a->s, n->id)) {
@@ -24,7 +25,8 @@ void disk_fence_begins(struct state *s, const struct fence_device *f, uint32_t n
     }
 }
 
-/* What it was registering as it was lost may reach the disks after the fence. */
+/* Returns a device for which the node was registering its key when it was lost, or NULL. That registration
+ * could still reach the disks after the fence. */
 static const struct fence_device *still_registering(const struct state *s, uint32_t node, uint32_t level)
 {
     const struct fence_device *f = state_fence_next(s, node, level, "");
@@ -40,7 +42,7 @@ bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
     const struct fence_device *f = state_fence(a->s, j->subject), *k;
 
     if (f == NULL || !fence_cuts_disks(a->s, f) || fence_power_next(a->s, n->id, f->level, "") != NULL) {
-        return false; /* its power was switched off as well */
+        return false; /* this fence level also cut the power */
     }
     k = still_registering(a->s, n->id, f->level);
     if (k != NULL) {
@@ -58,7 +60,7 @@ bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
          k = state_fence_next(a->s, n->id, f->level, k->name)) {
         state_fence(a->s, k->name)->cut |= NODE_BIT(n->id);
     }
-    n->fence_tries = 0; /* those that are left begin anew */
+    n->fence_tries = 0; /* the remaining fence levels get a fresh count */
     n->fence_wait = false;
     text_format(n->error, sizeof n->error,
                 WORDING(a->s,
@@ -99,7 +101,8 @@ void disk_fence_node_up(struct state *s, uint32_t node, bool new_boot)
         f->failed &= ~NODE_BIT(node);
         f->keyed &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
         f->cut &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
-        f->said_off &= new_boot ? ~NODE_BIT(node) : ~(node_set)0; /* N5: it may have been off */
+        /* An earlier OFF may have been correct (N5). */
+        f->said_off &= new_boot ? ~NODE_BIT(node) : ~(node_set)0;
     }
 }
 
@@ -115,7 +118,7 @@ void disk_fence_forget(struct state *s, uint32_t node)
     }
 }
 
-/* ---- keys ---- */
+/* ---- reservation keys ---- */
 
 int check_key_job(struct apply *a, const struct fence_device *f)
 {
@@ -152,14 +155,14 @@ void key_result(struct apply *a, const struct job *j, const char *why)
         f->busy &= ~bit;
         f->failed &= ~bit;
         f->keyed |= bit;
-        fence_saw(a, f, j->node, j->id, true); /* N5: `on` succeeds only once the disks list the key */
+        fence_saw(a, f, j->node, j->id, true); /* `on` succeeds only once the disks list the key (N5) */
         if (f->failed == 0) {
             fence_note(a, f->name, "");
         }
         return;
     }
     f->failed |= bit;
-    f->wait |= bit; /* until then it stays busy: its agent may be at work yet */
+    f->wait |= bit; /* `busy` stays set until the retry: the agent may still be running */
     text_format(text, sizeof text, "node '%s' could not register its key: %.300s", a->s->node[j->node].name,
                 why);
     fence_note(a, f->name, text);

@@ -1,7 +1,8 @@
 /*
- * self_fence.c - hosts that a watchdog of their own resets: what each has promised, and when the others may
- * rely on it (W1 to W4). A promise is a duration on the node's own clock; the coordinator waits a little
- * longer on its own.
+ * self_fence.c - self-fencing by watchdog (W1 to W4).
+ *
+ * Each node announces its self-fencing time: how long its watchdog may take to reset it. The node measures
+ * that duration on its own clock, so the coordinator adds a margin before it restarts a lost node's VMs.
  */
 #include "core/op/op.h"
 
@@ -10,8 +11,8 @@
 #include "common/units.h"
 
 #define PROMISE_MAX_MS 7200000
-#define MARGIN_MS      1000 /* watchdogs count in seconds … */
-#define MARGIN_PERCENT 1    /* … and clocks differ by far less than this */
+#define MARGIN_MS      1000 /* watchdogs count in whole seconds */
+#define MARGIN_PERCENT 1    /* for clock drift, which is far smaller than this */
 
 static uint32_t margin_ms(const struct node *n)
 {
@@ -32,7 +33,7 @@ void core_takeover_parts(const struct state *s, const struct node *n, char *out,
                    duration_text(margin_ms(n)).text);
 }
 
-/* A13: the same as it is stored in the state up to feature level 6. */
+/* core_takeover_parts() in the wording that the state must use up to feature level 6 (A13). */
 static void released_parts(const struct node *n, char *out, size_t size)
 {
     /* released wording */

@@ -1,4 +1,4 @@
-/* verify.c - which fence devices are believed when they report OFF (N5). */
+/* verify.c - tracks which fence devices can be trusted when they report OFF (N5). */
 #include "core/fence/verify.h"
 
 #include <string.h>
@@ -25,7 +25,7 @@ node_set fence_unverified(const struct state *s, const struct fence_device *f)
     return found;
 }
 
-/* A host without power writes nothing, so next to power switches the other devices need no verification. */
+/* If the level has a power device, its disk devices need no verification: a powered-off host cannot write. */
 const struct fence_device *fence_level_unverified(const struct state *s, uint32_t node, uint32_t level)
 {
     bool power = fence_power_next(s, node, level, "") != NULL;
@@ -100,9 +100,10 @@ node_set fence_nodes_up(const struct state *s)
     return up;
 }
 
-/* ---- what a device reports ---- */
+/* ---- status reports ---- */
 
-/* The answer is about these settings, and about this boot of a node that is up. */
+/* Whether a status report applies to the device's current settings and to the current boot of a running
+ * node. */
 static bool answer_counts(const struct state *s, const struct fence_device *f, uint32_t node, uint64_t since)
 {
     return s->level >= FENCE_VERIFY_LEVEL && node != 0 &&
@@ -120,7 +121,8 @@ void fence_saw(struct apply *a, struct fence_device *f, uint32_t node, uint64_t 
         f->said_off &= ~NODE_BIT(node);
         f->refuted &= ~NODE_BIT(node);
     } else if (!fence_has_keys(a->s, f) && ((f->cut | f->refuted) & NODE_BIT(node)) == 0) {
-        /* D7: a node without its key, or behind a closed port, is rightly reported as off while it runs. */
+        /* Excludes disk fencing, which correctly reports a running node as OFF if its key is missing or
+         * its port is closed (D7). */
         f->said_off |= NODE_BIT(node);
         f->said_off_at = a->index;
     }
@@ -149,7 +151,8 @@ int apply_fence_seen(struct apply *a)
     return 0;
 }
 
-/* N5: the node has applied the OFF, so it was alive after it. A new boot has cleared said_off before. */
+/* The node has applied the entry with the OFF report, so it was running after that report (N5). If the
+ * node had rebooted in between, said_off would already be clear. */
 int apply_fence_refuted(struct apply *a)
 {
     const struct event *e = a->e;
@@ -177,7 +180,7 @@ void fence_distrust(struct state *s, uint32_t node)
     }
 }
 
-/* A registered key is the one ON that older versions have recorded. All other devices are queried. */
+/* A registered key is the only ON report that older versions recorded. All other devices must be queried. */
 void fence_verify_begins(struct state *s)
 {
     for (unsigned i = 0; i < s->fences; i++) {
@@ -193,12 +196,14 @@ const char *fence_failure(const struct apply *a, const struct job *j, char out[T
         return a->e->text != NULL ? a->e->text : "no reason given";
     }
     f = f != NULL ? fence_level_unverified(a->s, j->to, f->level) : NULL;
-    return f != NULL ? why_for_node(a->s, f, j->to, out) : NULL; /* N5, S3 */
+    /* An unverified device confirms nothing (N5, S3). */
+    return f != NULL ? why_for_node(a->s, f, j->to, out) : NULL;
 }
 
 /* ---- settings ---- */
 
-/* What the agent gets as KEY (the first len bytes of key) when this node is its target; NULL: nothing. */
+/* Returns the value that the agent receives for a parameter when it fences this node, or NULL. The
+ * parameter's name is the first `len` bytes of `key`. */
 static const char *setting(const struct fence_device *f, const char *key, size_t len, const char *node)
 {
     const char *value = fence_own(f->param, f->params, key, len, node);
@@ -211,7 +216,7 @@ static const char *setting(const struct fence_device *f, const char *key, size_t
     return value;
 }
 
-/* Each parameter of f has the same value in `other`, for this node. */
+/* Whether each parameter of f has the same value in `other`, for this node. */
 static bool settings_within(const struct fence_device *f, const struct fence_device *other, const char *node)
 {
     for (unsigned i = 0; i < f->params; i++) {

@@ -1,8 +1,8 @@
 /*
- * app_check.c - what the cluster does when the application in a guest fails its check (G3).
+ * app_check.c - decides how to react when the application in a guest fails its check (G3).
  *
- * The VM's node counts failures and observes the grace period (shell/vm/app_checks.c). This file has the
- * conditions that need the state of the whole cluster.
+ * The VM's node counts the failures and applies the grace period (shell/vm/app_checks.c). This file checks
+ * the conditions that need the state of the whole cluster.
  */
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
@@ -14,7 +14,8 @@
 
 #define TOGETHER_MS 60000 /* failures that begin within this time probably have a common cause */
 
-/* Between the report and the action, so that other VMs' failures with the same cause become known. */
+/* The delay between a failure report and the reaction, so that failures of other VMs with the same cause
+ * can be reported first. */
 static int64_t delay_ms(const struct vm *vm)
 {
     return 2 * (int64_t)vm->set.check_interval_ms + 5000;
@@ -114,7 +115,7 @@ const char *app_check_excuse(const struct state *s, const struct vm *vm)
     return app_check_host_fault(s, vm);
 }
 
-/* L1: a VM is shut down only if the cluster would start it again. */
+/* Chooses a reset or a shutdown. The VM is shut down only if the cluster would start it again (L1). */
 static enum op_kind remedy(const struct decide *d, const struct vm *vm)
 {
     return vm->set.on_check_failed == CHECK_RESET || would_stay_off(d, vm) ? OP_RESET : OP_STOP;

@@ -1,6 +1,6 @@
 /*
- * apply/guest.c - whether the guest of a VM is up, as its host has seen it; one that hangs is reset where its
- * owner asks for that.
+ * apply.c - records whether a VM's guest OS responds, as seen from its host. A hung guest is reset if the
+ * VM has on_hang=reset.
  */
 #include "core/guest/guest.h"
 #include "core/op/op.h"
@@ -48,7 +48,7 @@ int apply_vm_guest(struct apply *a)
                       "changed since the check",
                       vm->name);
     }
-    a->s->room += vm->guest != e->num; /* VMs that start after it are placed anew, with their groups */
+    a->s->room += vm->guest != e->num; /* reconsider the VMs that start after this one, and their groups */
     vm->guest_ms = vm->guest == e->num ? vm->guest_ms : e->time_ms;
     vm->guest = (uint32_t)e->num;
     vm->has_agent = vm->has_agent || e->num == GUEST_ANSWERS;

@@ -1,17 +1,18 @@
-/* members.c - the members of a guest cluster run on different nodes, and never pause for a heartbeat (G1). */
+/*
+ * members.c - spreads the members of a guest cluster across nodes, and keeps their pauses shorter than
+ * their heartbeat (G1).
+ */
 #include "common/units.h"
 #include "core/exclusive/exclusive.h"
 #include "core/guest/guest.h"
 #include "core/load/optimize.h"
 #include "core/placement/impl.h"
 
-/* What a migration adds to the pause that QEMU chooses. docs/guest-clusters.md names these figures. */
+/* Downtime that a migration adds to QEMU's own limit. docs/guest-clusters.md quotes these figures. */
 #define SWITCH_MS         100
 #define PAUSED_ARRIVAL_MS 400
 
-#define RETRY_MS                                                                                             \
-    600000 /* before a member whose migration has failed is moved again to spread the members                \
-            */
+#define RETRY_MS 600000 /* delay before a failed spreading migration is retried */
 
 const struct rule *member_rule(const struct vm *vm)
 {
@@ -25,7 +26,7 @@ const struct rule *member_rule(const struct vm *vm)
 
 /* ---- placement ---- */
 
-/* The nodes with at most `most` of the VM's fellow members, whose number on each node is in `count`. */
+/* Returns the nodes whose entry in `count` is at most `most`. */
 static node_set with_at_most(const unsigned count[NODES_MAX + 1], unsigned most)
 {
     node_set set = 0;
@@ -36,7 +37,8 @@ static node_set with_at_most(const unsigned count[NODES_MAX + 1], unsigned most)
     return set;
 }
 
-/* False: the VM is not a member. */
+/* Counts the other members of the VM's guest cluster on each node. Returns false if the VM is not a
+ * member. */
 static bool count_others(const struct vm *vm, unsigned count[NODES_MAX + 1])
 {
     const struct rule *r = member_rule(vm);
@@ -49,7 +51,7 @@ static bool count_others(const struct vm *vm, unsigned count[NODES_MAX + 1])
         node_set on = other == vm ? 0 : place_occupied(other);
 
         if (other->claims > 0 && (on & (on - 1)) != 0) {
-            on &= ~NODE_BIT(other->claim[0].node); /* it is migrating, and counts only on its target */
+            on &= ~NODE_BIT(other->claim[0].node); /* a migrating member counts only on its target */
         }
         for (; on != 0; on &= on - 1) {
             count[node_set_first(on)]++;
@@ -139,7 +141,7 @@ static uint32_t paused_arrival_ms(const struct rule *r)
     return member_downtime_ms(r) + SWITCH_MS + PAUSED_ARRIVAL_MS;
 }
 
-/* C5: no test of image locks covers these. */
+/* The image lock test does not cover shared disks, block devices or network disks (C5). */
 static bool always_arrives_paused(const struct state *s, const struct vm *vm)
 {
     return vm->shared != 0 || vm_device(s, vm) != NULL;

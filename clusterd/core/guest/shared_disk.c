@@ -48,9 +48,10 @@ bool vm_will_share(const struct vm *vm, const char *path)
            (next != NULL && (next->shared & bit_of(next->disk, next->disks, path)) != 0);
 }
 
-/* ---- who may run beside whom ---- */
+/* ---- conflicts between VMs ---- */
 
-/* The first of these disks (`which` has a bit for each) that the VM shares too, now or after an edit. */
+/* Returns the first of the disks selected by the bit mask `which` that `vm` also shares, now or after an
+ * edit. Returns NULL if there is none. */
 static const char *in_common(char (*disk)[PATH_SIZE], unsigned disks, uint64_t which, const struct vm *vm)
 {
     for (unsigned i = 0; i < disks; i++) {
@@ -67,12 +68,12 @@ static bool is_active(const struct vm *vm)
 }
 
 struct rival {
-    const struct vm *vm; /* NULL: there is none */
+    const struct vm *vm; /* NULL: no conflict */
     const char *disk;
 };
 
-/* A VM outside the guest cluster of `vm` that runs on one of these disks; with `soon`, also one that should.
- */
+/* Finds a VM outside the guest cluster of `vm` that may be running on one of these shared disks. With
+ * `soon`, also finds a VM that should be running. */
 static struct rival find_rival(const struct state *s, const struct vm *vm, char (*disk)[PATH_SIZE],
                                unsigned disks, uint64_t shared, bool soon)
 {
@@ -93,7 +94,7 @@ static struct rival find_rival(const struct state *s, const struct vm *vm, char 
     return (struct rival){NULL, NULL};
 }
 
-/* S8 */
+/* Enforces S8 for shared disks. */
 bool shared_is_taken(const struct state *s, const struct vm *vm, char *why)
 {
     struct rival r = find_rival(s, vm, vm->disk, vm->disks, vm->shared, false);
@@ -111,7 +112,7 @@ bool rule_separates(const struct rule *r, const struct vm *vm, const struct vm *
     if (r->kind != RULE_GUESTS || other == vm) {
         return r->kind == RULE_APART && other != vm;
     }
-    /* G2: the storage sees only the host, so it could not tell the two VMs apart. */
+    /* SCSI reservations identify only the host, so two VMs that reserve one LUN need different hosts (G2). */
     return in_common(vm->disk, vm->disks, vm->reserved, other) != NULL ||
            in_common(other->disk, other->disks, other->reserved, vm) != NULL;
 }
@@ -137,7 +138,8 @@ int shared_check_start(struct apply *a, const struct vm *vm)
     return refuse_rival(a, vm, find_rival(a->s, vm, vm->disk, vm->disks, vm->shared, true));
 }
 
-/* G2: the guests' reservations would replace those of the hosts. */
+/* Rejects a LUN that both the guests and fence device f use, because the guests' reservations would
+ * replace the hosts' (G2). */
 static int check_lun(struct apply *a, const char *vm, char (*disk)[PATH_SIZE], unsigned disks,
                      uint64_t reserved, const struct fence_device *f)
 {
@@ -154,7 +156,7 @@ static int check_lun(struct apply *a, const char *vm, char (*disk)[PATH_SIZE], u
     return 0;
 }
 
-/* A running VM would get the disk immediately. */
+/* Checks the new definition of an active VM, which would get the shared disks immediately. */
 static int check_running(struct apply *a, const struct vm *vm, const struct vm_next *d)
 {
     const struct rule *r = member_rule(vm);

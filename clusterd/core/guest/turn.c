@@ -33,8 +33,8 @@ static bool awaits_check(const struct vm *vm)
            (vm->check.state != CHECK_PASSED || vm->check.index < vm->changed);
 }
 
-/* Why the others still wait for it (static storage); NULL: it is responsive, or an operator has stopped it.
- */
+/* Returns why the other members must still wait for this VM (a static string). Returns NULL if the VM is
+ * responsive, or an operator has stopped it. */
 static const char *unresponsive(const struct vm *vm)
 {
     if (vm->claims == 0 && vm->wanted != WANT_RUNNING) {
@@ -56,7 +56,8 @@ static uint32_t rest_ms(const struct vm *vm)
 
 /* ---- the timer ---- */
 
-/* False: it has none. Its number changes with every interruption, so that the time counts from the last. */
+/* Fills in the VM's timer, and returns false if none is needed. The timer's number changes with each
+ * change of the VM's status, which restarts the timer. */
 static bool timer_of(const struct vm *vm, struct deadline *out)
 {
     bool rests = unresponsive(vm) == NULL;
@@ -98,7 +99,7 @@ int deadline_turn(struct apply *a)
     return reject(a, RC_REFUSED, "the timer is obsolete, because the guest cluster member has changed since");
 }
 
-/* ---- who waits ---- */
+/* ---- waiting for the turn ---- */
 
 const struct vm *turn_delays_reset(const struct vm *vm)
 {
@@ -112,7 +113,7 @@ const struct vm *turn_delays_reset(const struct vm *vm)
     return NULL;
 }
 
-/* The member that has the turn, or takes it by a decision of this round; NULL: none. */
+/* Returns the other member that holds the turn, or takes it in this round of decisions, or NULL. */
 static const struct vm *holder(const struct decide *d, const struct rule *r, const struct vm *vm)
 {
     for (unsigned i = 0; i < r->vms; i++) {
@@ -140,7 +141,8 @@ bool turn_lets_migrate(struct decide *d, const struct vm *vm, const struct op *o
     const char *state;
     char why[TEXT_SIZE];
 
-    /* D8: a VM that has lost its disks is stalled already. D13: one that follows its volume cannot wait. */
+    /* These VMs do not wait: one that has lost its disks is already stalled (D8), and one on an exclusive
+     * volume must move with that volume (D13). */
     if (r == NULL || d->s->shows_all || (o->flags & EVF_LOSS) != 0 || vm_exclusive(d->s, vm) != NULL) {
         return true;
     }

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define RETRY_MS 60000 /* between two migrations of one VM, because a link may flap */
+#define RETRY_MS 60000 /* minimum time between two migrations of a VM, because a link may flap */
 
 static bool list_has(const char *list, const char *name, size_t len)
 {
@@ -75,7 +75,8 @@ bool vm_follows_network(const struct state *s, const struct vm *vm)
                                                    : vm->set.network_loss == VM_LOSS_MOVE;
 }
 
-/* When a switch fails or returns, its nodes report that one after the other within network_loss_ms. */
+/* Returns the nodes whose uplinks changed within network_loss_ms. Decisions wait that long, because the
+ * nodes report the failure or recovery of a switch at different times. */
 static node_set recently_changed(const struct decide *d)
 {
     node_set set = 0;

@@ -1,4 +1,7 @@
-/* apply.c - what the state records of the balancer's migrations, so that a new coordinator continues. */
+/*
+ * apply.c - records the balancer's migrations in the cluster state, so that a new coordinator can
+ * continue.
+ */
 #include "core/load/optimize.h"
 
 void balance_begins(struct apply *a, struct op *o)
@@ -23,7 +26,7 @@ void balance_op_ended(struct apply *a, struct vm *vm, const struct op *o)
     if (a->s->level < LOAD_LEVEL || !op_row(o->kind)->moves) {
         return;
     }
-    vm->moved_ms = a->e->time_ms; /* also an operator's migration, which the balancer must not undo */
+    vm->moved_ms = a->e->time_ms; /* includes manual migrations, which the balancer must not undo */
     if ((o->flags & EVF_BALANCE) == 0 || n == NULL) {
         return;
     }

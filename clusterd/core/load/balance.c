@@ -1,7 +1,7 @@
 /*
  * balance.c - finds the live migration that removes the most waiting time (REQ-P6).
  *
- * Gains and costs are in the same unit, CPU seconds that VMs wait. Uneven load alone is no reason to move.
+ * Gains and costs are in the same unit, CPU seconds that VMs wait. Uneven load alone does not justify a move.
  */
 #include "core/load/optimize.h"
 
@@ -13,19 +13,19 @@
 #include "core/state_edit.h"
 
 #define GAIN_MIN         (ONE_CPU / 20)
-#define WAITING_MAX      1e9f    /* two such figures add up without overflow */
-#define PAYBACK          2       /* a migration must gain so many times its cost */
-#define HORIZON_MAX_MS   3600000 /* a shortage is expected to last as long again as it has, up to this time */
+#define WAITING_MAX      1e9f    /* cap, so that the sum of two values cannot overflow */
+#define PAYBACK          2       /* a migration must gain at least this multiple of its cost */
+#define HORIZON_MAX_MS   3600000 /* cap on a shortage's expected duration, which equals its age */
 #define MARGIN_PERCENT   5       /* the target must end up this much less loaded than the source is */
-#define HEADROOM_PERCENT 20   /* so much of the source's CPUs is worth freeing beyond the waiting time … */
-#define HEADROOM_WEIGHT  0.25 /* … at this weight */
-#define CANDIDATES_MAX   256  /* VMs for which one decision seeks a target */
-#define SPARE_CHECK_VMS  4000 /* a check of the failover capacity reads every VM; this bounds their sum */
+#define HEADROOM_PERCENT 20      /* freeing up to this share of the source's CPUs is an extra gain */
+#define HEADROOM_WEIGHT  0.25    /* weight of that extra gain */
+#define CANDIDATES_MAX   256     /* most VMs for which one decision seeks a target */
+#define SPARE_CHECK_VMS  4000    /* work limit for failover capacity checks: checks times VMs */
 
 struct candidate {
     const struct vm *vm;
     enum shortage of;
-    uint32_t demand, gain; /* in ONE_CPU */
+    uint32_t demand, gain; /* in thousandths of a CPU */
     uint32_t takes_ms, still_ms;
     double worth; /* the gain over the horizon, less the cost */
 };
@@ -33,20 +33,21 @@ struct candidate {
 struct search {
     struct decide d;
     bool on_request;
-    node_set suffering; /* their VMs wait */
-    node_set busy;      /* they take part in a migration, or their samples do not show its effect yet */
+    node_set suffering; /* nodes whose VMs wait for CPU or memory */
+    node_set busy;      /* nodes with a migration that is running or not yet measured */
     struct candidate *candidate;
     unsigned candidates;
 };
 
-/* ---- what nodes lack ---- */
+/* ---- resource shortages ---- */
 
 static const struct node_load *load_of(const struct decide *d, uint32_t node)
 {
     return load_of_node(d->w->loads, &d->s->opt, node);
 }
 
-/* For how long the node has been short of that, at least one window; 0: not long enough to act. */
+/* Returns how long the node has been short of the resource, or 0 if that is less than balance_window_ms.
+ * For an operator's request, any shortage counts as a full window. */
 static uint64_t short_for_ms(const struct search *se, uint32_t node, enum shortage of)
 {
     const struct node_load *n = load_of(&se->d, node);
@@ -59,7 +60,8 @@ static uint64_t short_for_ms(const struct search *se, uint32_t node, enum shorta
     return ms >= window ? ms : se->on_request ? window : 0;
 }
 
-/* How many vCPUs wait for that resource, in ONE_CPU. A memory stall is assumed to hold up all busy ones. */
+/* Returns how many vCPUs wait for the resource, in thousandths. A memory stall is assumed to block all
+ * busy vCPUs. */
 static float waiting(const struct load *l, enum shortage of)
 {
     float busy = l->of[LOAD_CPU] > ONE_CPU ? l->of[LOAD_CPU] : ONE_CPU;
@@ -77,7 +79,7 @@ static uint32_t waiting_on(const struct decide *d, uint32_t node)
     return (uint32_t)(sum < WAITING_MAX ? sum : WAITING_MAX);
 }
 
-/* The node's last sample is of exactly the VMs that it has now. */
+/* Whether the node's last load sample covers exactly the VMs that the node has now. */
 static bool is_settled(const struct decide *d, uint32_t node)
 {
     const struct node_load *load = load_of(d, node);
@@ -96,7 +98,8 @@ static bool is_within(const struct decide *d, int64_t since_ms, unsigned windows
     return optimize_is_recent(d, since_ms, (int64_t)windows * d->s->opt.balance_window_ms);
 }
 
-/* Checking a node reads all of its VMs, so a target is checked only once it is chosen. */
+/* Returns the nodes that cannot take part in a balancing migration now. is_settled() reads all VMs of a
+ * node, so it is called only for the sources here, and for a target once that is chosen. */
 static node_set busy_nodes(const struct decide *d, node_set sources)
 {
     node_set set = ~d->open;
@@ -119,7 +122,7 @@ static node_set busy_nodes(const struct decide *d, node_set sources)
     return set;
 }
 
-/* ---- which VM ---- */
+/* ---- choosing the VM ---- */
 
 /* Returns false if the migration is not expected to converge. */
 static bool estimate_migration(const struct state *s, struct candidate *c)
@@ -140,7 +143,8 @@ static bool estimate_migration(const struct state *s, struct candidate *c)
     return ms < vm->set.migrate_timeout_ms;
 }
 
-/* The last sample shows an earlier migration's effect, and the average ignores a spike: the lower counts. */
+/* Estimates the waiting that the migration removes. Uses the lower of the last sample, which reflects an
+ * earlier migration, and the average, which ignores spikes. */
 static uint32_t gain_of(const struct load_series *node, const struct candidate *c)
 {
     float last = waiting(&node->last, c->of), usual = waiting(&node->window, c->of);
@@ -151,7 +155,8 @@ static uint32_t gain_of(const struct load_series *node, const struct candidate *
     return (uint32_t)(part < WAITING_MAX ? part : WAITING_MAX);
 }
 
-/* Of two VMs that both end the waiting, prefer the one that also leaves the node some room for peaks. */
+/* Returns the CPUs that the migration frees beyond its gain. If two VMs would both remove the waiting,
+ * this favors the one that leaves the node headroom for peaks. */
 static double headroom_of(const struct decide *d, const struct candidate *c)
 {
     double most = (double)d->s->node[c->vm->claim[0].node].cpus * ONE_CPU * HEADROOM_PERCENT / 100;
@@ -180,7 +185,8 @@ static void consider(struct search *se, const struct vm *vm, enum shortage of)
     }
 }
 
-/* The most CPU demand that some node could take. It spares the search for VMs that fit nowhere. */
+/* Returns the largest CPU demand that any node could take, so that VMs which fit nowhere are skipped
+ * early. */
 static uint64_t largest_gap(const struct search *se)
 {
     uint64_t most = 0;
@@ -222,7 +228,7 @@ static void find_candidates(struct search *se)
     qsort(se->candidate, se->candidates, sizeof *se->candidate, by_worth);
 }
 
-/* ---- where to ---- */
+/* ---- choosing the target ---- */
 
 static bool has_capacity(const struct search *se, const struct candidate *c, uint32_t node,
                          uint32_t source_percent)
@@ -239,7 +245,7 @@ static bool has_capacity(const struct search *se, const struct candidate *c, uin
            (c->of == SHORT_OF_MEMORY || r.cpu_percent + MARGIN_PERCENT <= source_percent);
 }
 
-/* 0: there is none. */
+/* Returns the best target node for the candidate, or 0. */
 static uint32_t find_target(const struct search *se, const struct candidate *c)
 {
     uint32_t from = c->vm->claim[0].node, source_percent = rating_of(&se->d, c->vm, from).cpu_percent;
@@ -258,7 +264,8 @@ static uint32_t find_target(const struct search *se, const struct candidate *c)
                : place_choose(&se->d, c->vm, &(struct place){.avoid = ~nodes, .need_room = true}, &soon, why);
 }
 
-/* The cluster could lose as many nodes afterwards as it must, or at least as many as now. */
+/* Whether the cluster still tolerates the required number of node failures after the migration, or at
+ * least as many as before. */
 static bool keeps_failover_capacity(const struct decide *d, const struct vm *vm, uint32_t to)
 {
     struct spare_case what = {.vm = vm, .to = to, .enough = optimize_spare_nodes(d->s)};
@@ -308,7 +315,7 @@ static void advise_migration(const struct search *se, const struct candidate *c,
                 duration_text(c->still_ms).text);
 }
 
-/* Returns why there is no advice, or NULL. */
+/* Fills `out` with the best migration and returns NULL, or returns why there is none. */
 static const char *choose(struct search *se, struct advice *out)
 {
     unsigned checks = SPARE_CHECK_VMS / (se->d.s->vms + 1) + 1;
@@ -383,7 +390,7 @@ int balance_fill(const struct advice *advice, struct event *e)
     return rc != 0 ? rc : event_putf(e, "expected", "%u", advice->expected);
 }
 
-/* ---- what came of it ---- */
+/* ---- measuring the result ---- */
 
 static void emit_result(struct decide *d, const struct node *n, bool measured)
 {

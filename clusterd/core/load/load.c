@@ -7,18 +7,20 @@
 
 #define SAMPLES_PER_WINDOW 10
 #define INTERVAL_MAX_MS    30000
-#define MISSED_SAMPLES     3 /* after which a node's load is unknown */
+#define MISSED_SAMPLES     3 /* after this many missed samples, a node's load is unknown */
 #define SLOTS_MAX          (1u << 17)
 #define KEPT_MS            (UINT64_C(7) * 86400000) /* a stopped or removed VM is remembered this long */
 
-/* VMs suffer if they spend this share of their time waiting. Once that has lasted for a window, it counts
- * until the share is below the second figure. */
+/* A shortage begins when VMs spend SHORT_FROM of their time waiting. Once it has lasted for a window, it
+ * continues until the share falls below SHORT_UNTIL. */
 #define SHORT_FROM  0.05f
 #define SHORT_UNTIL 0.02f
-/* On a node whose CPUs are all in use, a much smaller share is already caused by the overload. */
+/* If all of a node's CPUs are busy, even a small share of waiting indicates overload, so it is weighted
+ * up. */
 #define SATURATED        0.97f
 #define SATURATED_WEIGHT 25
-#define READY_MIN        (0.05f * ONE_CPU) /* nearly idle VMs have a high share, but lose nothing */
+/* Less waiting is ignored: nearly idle VMs show a high share, but lose nothing. */
+#define READY_MIN (0.05f * ONE_CPU)
 
 uint32_t load_interval_ms(const struct options *opt)
 {
@@ -34,7 +36,7 @@ uint64_t load_key(const struct vm *vm)
 
 /* ---- the table of VMs ---- */
 
-/* The key's slot, or the free one that it would get. */
+/* Returns the slot that holds the key, or the free slot where it belongs. */
 static struct load_series *slot_of(const struct loads *l, uint64_t key)
 {
     unsigned at = (unsigned)(key >> 32) & (l->slots - 1);
@@ -50,7 +52,8 @@ static bool is_kept(const struct loads *l, const struct load_series *v)
     return v->key != 0 && l->now_ms - v->at_ms < KEPT_MS;
 }
 
-/* Drops old entries, and leaves the table at most a third full. False: it is unchanged. */
+/* Drops old entries, and resizes the table to be at most a third full. On failure, returns false and
+ * changes nothing. */
 static bool rebuild(struct loads *l)
 {
     struct load_series *old = l->vm, *table;
@@ -185,7 +188,7 @@ void loads_add(struct loads *l, const struct state *s, uint32_t node, const stru
     struct load all = add_vms(l, opt, sample, &keys);
     float vm_cpu = all.of[LOAD_CPU], ready = all.of[LOAD_READY], weight;
 
-    if (!follows) { /* its earlier load says nothing now */
+    if (!follows) { /* the series had a gap, so discard the old averages */
         n->since_ms = l->now_ms;
         n->series.samples = 0;
         memset(n->short_since_ms, 0, sizeof n->short_since_ms);

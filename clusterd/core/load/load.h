@@ -13,14 +13,14 @@
 #define LOAD_LEVEL     7
 #define LOAD_DAY_STEPS 48
 #define LOAD_STEP_MS   1800000
-#define LOAD_VMS_MAX   1024 /* in one sample */
-#define LONG_WINDOWS   12   /* the long average spans so many balance_window_ms: an hour by default */
+#define LOAD_VMS_MAX   1024 /* most VMs in one sample */
+#define LONG_WINDOWS   12   /* span of the long average in balance_window_ms; an hour by default */
 
-/* X(figure, key in JSON, units of a sample in one unit of JSON). The order is that of a message. */
+/* X(figure, JSON key, sample units per JSON unit). Sample messages list the figures in this order. */
 #define LOAD_LIST(X)                                                                                         \
     X(LOAD_CPU, "cpu", 1000)            /* CPUs in use */                                                    \
     X(LOAD_READY, "cpu_ready", 1000)    /* vCPUs that are ready to run, but wait for a CPU */                \
-    X(LOAD_STALL, "memory_stall", 1000) /* of a node: the share of time in which tasks wait for memory */    \
+    X(LOAD_STALL, "memory_stall", 1000) /* nodes only: share of time that tasks wait for memory */           \
     X(LOAD_SWAP, "swap_mib", 1)                                                                              \
     X(LOAD_DISK, "disk_kib_s", 1)                                                                            \
     X(LOAD_NETWORK, "network_kib_s", 1)
@@ -37,35 +37,35 @@ struct load {
     float of[LOAD_FIGURES];
 };
 
-/* The means of the last day's half hours, as a ring. */
+/* A ring buffer of half-hourly means for the last 24 hours. */
 struct load_day {
-    uint64_t step; /* of the newest sample: its time / LOAD_STEP_MS */
+    uint64_t step; /* time of the newest sample / LOAD_STEP_MS */
     uint16_t samples[LOAD_DAY_STEPS];
     struct load mean[LOAD_DAY_STEPS];
 };
 
 struct load_series {
-    uint64_t key;   /* of a VM: load_key() */
-    uint64_t at_ms; /* of the last sample */
+    uint64_t key;   /* for a VM: load_key() */
+    uint64_t at_ms; /* time of the last sample */
     uint32_t samples;
     struct load last, window, long_term; /* the last two are moving averages */
-    struct load_day *day;                /* owned; NULL without memory */
+    struct load_day *day;                /* owned; NULL if the allocation failed */
 };
 
 enum shortage { SHORT_OF_CPU, SHORT_OF_MEMORY, SHORTAGES };
 
 struct node_load {
     struct load_series series; /* LOAD_CPU and LOAD_STALL are the host's; the others are sums of its VMs */
-    float other_cpu;           /* what the host uses besides its VMs, over the window */
+    float other_cpu;           /* CPU use outside of VMs, averaged over the window */
     uint32_t available_mib;
-    uint64_t since_ms; /* its samples have come without a gap since then */
-    uint64_t vms;      /* the keys of the VMs in its last sample, combined by XOR */
-    bool steady;       /* the sample before had the same VMs, so none came or left during the last one */
-    uint64_t short_since_ms[SHORTAGES]; /* every sample since then has shown it; 0: the last one has not */
+    uint64_t since_ms;                  /* start of the current unbroken series of samples */
+    uint64_t vms;                       /* the keys of the VMs in its last sample, combined by XOR */
+    bool steady;                        /* the previous sample had the same VMs */
+    uint64_t short_since_ms[SHORTAGES]; /* when each shortage began; 0: not in the last sample */
 };
 
 struct loads {
-    uint64_t now_ms; /* monotonic, above 0; the owner keeps it and the wall clock up to date */
+    uint64_t now_ms; /* monotonic, above 0; the caller keeps now_ms and wall_ms current */
     int64_t wall_ms;
     struct node_load node[NODES_MAX + 1];
     struct load_series *vm; /* owned hash table */
@@ -88,12 +88,13 @@ void loads_add(struct loads *l, const struct state *s, uint32_t node, const stru
 uint32_t load_interval_ms(const struct options *opt);
 
 uint64_t load_key(const struct vm *vm);
-/* l may be NULL in these. NULL: the node has no current sample; the VM was never measured. */
+/* These return NULL if the node has no current sample, or if the VM was never measured. l may be NULL. */
 const struct node_load *load_of_node(const struct loads *l, const struct options *opt, uint32_t node);
 const struct load_series *load_of_vm(const struct loads *l, const struct vm *vm);
-/* The CPU time that the VM would use if it never waited, in ONE_CPU: the larger of its two averages. */
+/* Returns the CPU that the VM would use if it never had to wait, in thousandths of a CPU. Uses the larger
+ * of the short and the long average. */
 uint32_t load_demand(const struct loads *l, const struct vm *vm);
-/* The mean of the half hour that was so many steps ago; NULL: it has no sample. */
+/* Returns the mean of the half hour `steps` half hours ago, or NULL if it has no samples. */
 const struct load *load_steps_ago(const struct loads *l, const struct load_series *series, unsigned steps);
 
 #endif

@@ -48,7 +48,7 @@ node_set optimize_no_worse(const struct decide *d, const struct vm *vm)
     return member_no_fuller(vm, vm->claim[0].node) & ~vm_without_uplink(d, vm);
 }
 
-/* The wall clock may have been set back; then the time counts as past. */
+/* If the wall clock was set back by more than span_ms, the time does not count as recent. */
 bool optimize_is_recent(const struct decide *d, int64_t since_ms, int64_t span_ms)
 {
     int64_t ms = d->w->loads->wall_ms - since_ms;
@@ -80,7 +80,8 @@ static void emit(struct decide *d, const struct advice *advice)
     }
 }
 
-/* Repairs come before savings. Only one kind is decided at a time, because two might choose the same VM. */
+/* Reacts to failed application checks, lost uplinks and crowded guest clusters, which take priority over
+ * optimization. Decides only one kind per call, because two kinds might choose the same VM. */
 static int repair(const struct state *s, const struct world *w, struct decisions *out)
 {
     unsigned before = out->n;

@@ -1,9 +1,9 @@
 /*
- * optimize.h - decisions that follow from the measured load: balancing (balance.c) and power saving
- * (power.c). The delayed repairs of guest/guest.h are decided here as well.
+ * optimize.h - decisions based on the measured load: balancing (balance.c) and power saving (power.c). The
+ * delayed reactions in guest/guest.h are triggered from here as well.
  *
- * core_decide() reacts to each change of the state. These decisions depend on time and load instead, so the
- * coordinator asks for them periodically, and only while core_decide() has nothing to do.
+ * core_decide() reacts to each change of the state. These decisions depend on time and load instead, so
+ * the coordinator runs them periodically, and only while core_decide() has nothing to do.
  */
 #ifndef CLUSTERD_CORE_OPTIMIZE_H
 #define CLUSTERD_CORE_OPTIMIZE_H
@@ -12,7 +12,7 @@
 #include "core/decide/decide.h"
 #include "core/load/load.h"
 
-#define OPTIMIZE_PER_SAMPLE 6 /* core_optimize() runs so often between two load samples */
+#define OPTIMIZE_PER_SAMPLE 6 /* calls of core_optimize() per load sample interval */
 
 /* Appends the next decisions to out. w->loads must be set. Returns 0 or RC_NO_MEMORY. */
 int core_optimize(const struct state *s, const struct world *w, struct decisions *out);
@@ -23,36 +23,39 @@ struct advice {
     enum advice_kind kind;
     const struct vm *vm; /* borrowed */
     uint32_t node, to;
-    uint32_t before, expected; /* the waiting time on both nodes of a migration, in ONE_CPU */
-    char why[TEXT_SIZE];       /* with ADVICE_NONE: why VMs that wait get no help; empty: none waits */
+    uint32_t before, expected; /* waiting vCPUs on both nodes of a migration, in thousandths */
+    char why[TEXT_SIZE];       /* for ADVICE_NONE: why waiting VMs get no help, or "" if none wait */
 };
 
-/* ---- optimize.c: what both share ---- */
+/* ---- optimize.c: shared helpers ---- */
 
-/* Why nothing is optimized now (static storage); NULL: it may be. */
+/* Returns why optimization is suspended (a static string), or NULL. */
 const char *optimize_waits(const struct state *s);
-/* The cluster can live-migrate the VM on its own initiative; and the VM's `balance` setting allows that. */
+/* Whether the cluster can live-migrate the VM without an operator's request. optimize_may_move() also
+ * requires that the VM's `balance` setting allows it. */
 bool optimize_can_move(const struct decide *d, const struct vm *vm);
 bool optimize_may_move(const struct decide *d, const struct vm *vm);
-/* The nodes where the running VM has its networks, and no more members of its guest cluster beside it. */
+/* Returns the nodes where the running VM's networks work, and where it would not share a node with more
+ * members of its guest cluster than now. */
 node_set optimize_no_worse(const struct decide *d, const struct vm *vm);
-/* Less than span_ms has passed since that time on the wall clock. 0 is long ago. */
+/* Whether the wall clock time since_ms is less than span_ms ago. False if since_ms is 0. */
 bool optimize_is_recent(const struct decide *d, int64_t since_ms, int64_t span_ms);
 /* How many node failures the cluster must survive. */
 uint32_t optimize_spare_nodes(const struct state *s);
 
 /* ---- balance.c ---- */
 
-/* The most useful migration. on_request: the shortage need not have lasted for balance_window_ms. */
+/* Finds the most useful migration. With on_request, the shortage need not have lasted for
+ * balance_window_ms. */
 void balance_advise(const struct state *s, const struct world *w, bool on_request, struct advice *out);
 /* Turns an EV_OP_BEGIN or EV_CMD_VM_MIGRATE into the advised migration. */
 int balance_fill(const struct advice *advice, struct event *e);
 /* Records what a finished migration has gained, once that is measured. */
 void balance_decide_result(struct decide *d);
 
-/* ---- apply/balance.c ---- */
+/* ---- apply.c ---- */
 
-/* The event has begun this migration. */
+/* Records a new migration in its source node, if the balancer chose it. */
 void balance_begins(struct apply *a, struct op *o);
 void balance_op_ended(struct apply *a, struct vm *vm, const struct op *o);
 int apply_balance_result(struct apply *a);
@@ -60,7 +63,7 @@ int apply_balance_result(struct apply *a);
 /* ---- power.c ---- */
 
 void power_advise(const struct state *s, const struct world *w, struct advice *out);
-/* Whether the other nodes can do without this one now; otherwise `why` gets the reason. */
+/* Whether the other nodes can manage without this node now. If not, `why` receives the reason. */
 bool power_may_sleep(const struct state *s, const struct world *w, const struct node *n, char why[TEXT_SIZE]);
 
 #endif

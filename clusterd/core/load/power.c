@@ -1,19 +1,18 @@
 /*
- * power.c - when a node is put to sleep, and when one is woken (REQ-P7). op/sleep.c carries that out.
+ * power.c - decides when to power a node off to save energy, and when to wake it (REQ-P7). op/sleep.c
+ * carries out these decisions.
  *
- * The nodes that stay on must survive the loss of optimize_spare_nodes() with quorum, memory and CPU. A node
- * is woken at a higher load than it is put to sleep at, so that it does not go back and forth.
+ * The nodes that stay on must keep quorum and enough memory and CPU after optimize_spare_nodes() further
+ * failures. The load threshold for waking is higher than that for sleeping, so that a node does not flap.
  */
 #include "core/load/optimize.h"
 
 #include "core/op/op.h"
 #include "core/placement/rating.h"
 
-#define WAKE_PERCENT                                                                                         \
-    90 /* of the CPUs that remain after those losses; the rest is for growth during a boot                   \
-        */
+#define WAKE_PERCENT  90 /* of the CPUs left after those failures; the rest absorbs growth during a boot */
 #define SLEEP_PERCENT 80
-#define CALM_WINDOWS  6 /* without a wake-up or a newly joined node, before a node is put to sleep */
+#define CALM_WINDOWS  6 /* balance windows after a wake-up before any node may sleep */
 
 struct supply {
     uint64_t cpu, mib;
@@ -24,7 +23,7 @@ static uint64_t cpu_of(const struct state *s, const struct node *n)
     return (uint64_t)(n->cpus > s->opt.cpu_reserve ? n->cpus - s->opt.cpu_reserve : 0) * ONE_CPU;
 }
 
-/* The sum of a resource on these nodes, without the nodes that have the most of it and may be lost. */
+/* Sums a resource over `nodes`, assuming that the optimize_spare_nodes() largest of them have failed. */
 static uint64_t after_losses(const struct state *s, node_set nodes,
                              uint64_t (*amount)(const struct state *s, const struct node *n))
 {
@@ -46,7 +45,7 @@ static uint64_t after_losses(const struct state *s, node_set nodes,
     return sum;
 }
 
-/* What all VMs that should run need, and the hosts themselves. */
+/* Returns the CPU and memory needed by all VMs that should run, plus the hosts' own CPU use. */
 static struct supply needed(const struct decide *d)
 {
     struct supply need = {0, 0};
@@ -67,8 +66,8 @@ static struct supply needed(const struct decide *d)
     return need;
 }
 
-/* What these nodes would lack after the losses, with at most `percent` of their CPUs in use; NULL: nothing.
- */
+/* Names the resource that `nodes` would lack after the assumed failures, if at most `percent` of their
+ * CPUs may be used. Returns NULL if they lack nothing. */
 static const char *lacks(const struct state *s, struct supply need, node_set nodes, unsigned percent)
 {
     return need.cpu * 100 > after_losses(s, nodes, cpu_of) * percent ? "CPU capacity"
@@ -76,7 +75,8 @@ static const char *lacks(const struct state *s, struct supply need, node_set nod
                                                                      : NULL;
 }
 
-/* Sums ignore rules, volumes and the sizes of single VMs, so the failover is also played. */
+/* Simulates the failovers without these nodes, because the sums ignore rules, volumes and individual VM
+ * sizes. */
 static bool survives(const struct decide *d, node_set without)
 {
     const struct spare_case what = {.without = without, .enough = optimize_spare_nodes(d->s)};
@@ -97,7 +97,7 @@ static node_set nodes_in(const struct state *s, enum node_sleep sleep)
 
 /* ---- waking ---- */
 
-/* A VM is down, and the sleeping node may be the one that can take it. */
+/* Whether a VM is down that no running node can take, but this sleeping node might. */
 static bool is_wanted_by_a_vm(const struct decide *d, uint32_t node)
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
@@ -111,14 +111,15 @@ static bool is_wanted_by_a_vm(const struct decide *d, uint32_t node)
     return false;
 }
 
-/* Why the node is needed; empty: it is not. Nodes that are on their way count as present. */
+/* Writes why the sleeping node must be woken, or "" if it need not be. Waking nodes count as available. */
 static void say_why_needed(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
     const struct state *s = d->s;
     node_set coming = nodes_in(s, SLEEP_WAKING);
     const char *what = NULL;
 
-    for (uint32_t id = 1; id <= NODES_MAX; id++) { /* it has joined, and may still be mounting volumes */
+    for (uint32_t id = 1; id <= NODES_MAX;
+         id++) { /* also count newly joined nodes that may still be mounting volumes */
         const struct node *n = &s->node[id];
         int64_t ms = d->w->loads->wall_ms - n->sleep.changed_ms;
 
@@ -191,7 +192,7 @@ bool power_may_sleep(const struct state *s, const struct world *w, const struct 
     return may;
 }
 
-/* Every running node has been measured for long enough, and no VM waits. */
+/* Whether every running node has been measured for long enough, and no VM waits for CPU or memory. */
 static bool is_calm(const struct decide *d)
 {
     const struct loads *l = d->w->loads;
@@ -216,7 +217,8 @@ static bool is_calm(const struct decide *d)
     return true;
 }
 
-/* Tries the few nodes that have the least memory to migrate. The coordinator stays on. */
+/* Picks a node to power off from the three that have the least VM memory to migrate. Never picks the
+ * coordinator. */
 static void advise_sleep(const struct decide *d, struct advice *out)
 {
     const struct state *s = d->s;
@@ -261,7 +263,7 @@ void power_advise(const struct state *s, const struct world *w, struct advice *o
         return;
     }
     decide_init(&d, s, w, NULL);
-    /* A node that is still on is available soonest. */
+    /* Prefer a node that is still being drained for sleep, because it is available soonest. */
     if (sleeping != 0 && d.rc == 0) {
         out->node = node_set_first(sleeping);
         say_why_needed(&d, out->node, out->why);

@@ -1,4 +1,4 @@
-/* apply.c - an operator's commands about networks, and where nodes say that they are in them. */
+/* apply.c - applies the `network` commands, and the nodes' reports of their addresses in each network. */
 #include "core/network/network.h"
 
 #include "common/subnet.h"
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Where no other host can be: 127.0.0.0/8, ::1; and where an address means nothing without its interface. */
+/* Whether the subnet is a loopback range, or a link-local range, whose addresses need an interface name. */
 static bool is_of_one_host(const struct subnet *net)
 {
     return net->six ? (net->bytes[0] == 0xfe && (net->bytes[1] & 0xc0) == 0x80) ||
@@ -43,7 +43,7 @@ static int check_subnet(struct apply *a, char text[SUBNET_SIZE])
     return 0;
 }
 
-/* What only live migrations mind. */
+/* Validates the network's roles, and the options that apply only to the migration role. */
 static int check_use(struct apply *a, uint32_t set, uint64_t limit)
 {
     if (set == 0) {
@@ -61,7 +61,7 @@ static int check_use(struct apply *a, uint32_t set, uint64_t limit)
     return 0;
 }
 
-/* The network that the command names, which may be new. NULL: rejected. */
+/* Returns the network that the command names, creating it if necessary. Returns NULL after a rejection. */
 static struct network *network_make(struct apply *a)
 {
     struct network *n = state_network(a->s, a->e->subject);
@@ -115,7 +115,7 @@ int cmd_network_add(struct apply *a)
         return a->out->rc;
     }
     for (uint32_t id = 1; id <= NODES_MAX && strcmp(n->subnet, subnet) != 0; id++) {
-        forget_node(n, id); /* they say where they are in the new one */
+        forget_node(n, id); /* the nodes will report their addresses in the new subnet */
     }
     fields_apply(&network_type, network_type.command, a->e, a->s->level, n);
     text_copy(n->subnet, sizeof n->subnet, subnet); /* in its canonical form */
@@ -137,9 +137,10 @@ int cmd_network_remove(struct apply *a)
     return 0;
 }
 
-/* ---- what a node says ---- */
+/* ---- reports from nodes ---- */
 
-/* "10.9.0.2", "10.9.0.2,down"; empty: it has no address there. */
+/* Records the node's address from `value`: "10.9.0.2", "10.9.0.2,down", or "" if it has none in the
+ * network. */
 static void take_place(struct network *n, uint32_t node, const char *value)
 {
     size_t len = strcspn(value, ",");
@@ -150,7 +151,7 @@ static void take_place(struct network *n, uint32_t node, const char *value)
         memcpy(address, value, len);
     }
     if (address[0] != '\0' && (!subnet_parse(n->subnet, &net) || !subnet_has_text(&net, address))) {
-        return; /* the network had another subnet then */
+        return; /* the report is about the network's previous subnet */
     }
     forget_node(n, node);
     n->told |= NODE_BIT(node);

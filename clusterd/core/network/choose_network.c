@@ -1,9 +1,9 @@
-/* choose_network.c - which network a live migration takes, and what it may take of it. */
+/* choose_network.c - chooses the network of a live migration, and its share of the bandwidth. */
 #include "core/network/network.h"
 
 #include <string.h>
 
-/* ---- who is under way ---- */
+/* ---- running migrations ---- */
 
 static unsigned count(const struct state *s, const struct decisions *more, const char *network, node_set ends)
 {
@@ -24,9 +24,9 @@ static unsigned count(const struct state *s, const struct decisions *more, const
     return n;
 }
 
-/* ---- what it may take ---- */
+/* ---- bandwidth limits ---- */
 
-/* Whole MiB, at least one; 0: any. */
+/* Converts a limit to whole MiB, at least 1. Keeps 0, which means no limit. */
 static unsigned mib_of(uint64_t bytes)
 {
     uint64_t mib = bytes / NETWORK_LIMIT_MIN;
@@ -41,7 +41,8 @@ unsigned network_own_limit(const struct state *s, const struct job *j)
     return o != NULL ? mib_of(o->limit) : 0;
 }
 
-/* All moves that are under way there share its limit alike. */
+/* Returns the job's limit on network n in MiB/s: an equal share of the network's limit, or the operation's
+ * own limit if that is lower. */
 static unsigned limit_in(const struct state *s, const struct job *j, const struct network *n)
 {
     unsigned moves = count(s, NULL, n->name, ~(node_set)0) + (strcmp(j->network, n->name) != 0);
@@ -59,7 +60,7 @@ void network_taken(struct state *s, uint64_t op, const char *network)
     }
 }
 
-/* ---- the choice ---- */
+/* ---- choosing the network ---- */
 
 static bool is_up(const struct network *n, uint32_t node)
 {
@@ -93,7 +94,7 @@ unsigned network_ways(const struct state *s, const struct decisions *more, uint3
     return n;
 }
 
-/* The one that comes first by its order and name; NULL: there is none for migrations. */
+/* Returns the first migration network by order and then by name, or NULL if there is none. */
 static const struct network *first(const struct state *s)
 {
     const struct network *best = NULL;
@@ -108,7 +109,7 @@ static const struct network *first(const struct state *s)
     return best;
 }
 
-/* Why the first one was passed over. */
+/* Writes why the preferred network n was not chosen. */
 static void say_why(const struct decide *d, const struct network *n, uint32_t from, uint32_t to,
                     char out[TEXT_SIZE])
 {
@@ -132,7 +133,7 @@ void network_choose(struct decide *d, struct event *job)
     char why[TEXT_SIZE];
 
     if (best == NULL) {
-        return; /* as ever: by corosync's addresses */
+        return; /* no migration network: use corosync's addresses */
     }
     if (ways > 0 && event_put(job, "network", way[0]->name) != 0) {
         d->rc = RC_NO_MEMORY;
@@ -149,7 +150,8 @@ void network_choose(struct decide *d, struct event *job)
     }
 }
 
-/* The best network for the job if it began now, or its own if that is as good. */
+/* Returns the network that the job would get if it began now, or its current one, `own`, if that is as
+ * good. */
 static const char *best_for(const struct state *s, const struct job *j, const char *own)
 {
     const struct network *way[NETWORKS_KEPT];
@@ -167,14 +169,14 @@ static const char *best_for(const struct state *s, const struct job *j, const ch
 
 void networks_respread(struct state *s)
 {
-    /* The newest first, because it has the least to send again. */
+    /* Reassign the newest job first, because it has the least data to resend. */
     for (unsigned i = s->level >= RESPREAD_LEVEL ? s->jobs : 0; i-- > 0;) {
         struct job *j = &s->job[i];
         char own[sizeof j->network];
 
         if (j->kind == JOB_MIGRATE) {
             memcpy(own, j->network, sizeof own);
-            memset(j->network, 0, sizeof j->network); /* so that it does not count itself */
+            memset(j->network, 0, sizeof j->network); /* so that the job does not count itself */
             text_copy(j->network, sizeof j->network, best_for(s, j, own));
         }
     }

@@ -1,8 +1,8 @@
 /*
- * network.h - networks with roles: where each node is in them, and which one a live migration takes.
+ * network.h - networks with roles: each node's address in them, and which network a live migration uses.
  *
- * Without a network for migrations they go by corosync's addresses. So they do where none is up on both
- * nodes: a VM that has to leave is not kept for want of a network.
+ * A migration uses corosync's addresses if no migration network is defined, or if none is up on both
+ * nodes. A missing network therefore never keeps a VM on a node that it must leave.
  */
 #ifndef CLUSTERD_CORE_NETWORK_H
 #define CLUSTERD_CORE_NETWORK_H
@@ -10,12 +10,12 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-#define NETWORK_LIMIT_MIN (UINT64_C(1) << 20) /* libvirt counts in MiB a second */
+#define NETWORK_LIMIT_MIN (UINT64_C(1) << 20) /* libvirt's limits are in whole MiB/s */
 
 #define NETWORKS_LEVEL 6
 #define RESPREAD_LEVEL 7
 
-/* The bits of enum network_role, from the lowest. */
+/* The names of the bits in enum network_role, lowest bit first. */
 #define NETWORK_ROLES "migration|storage|clients|heartbeat|management"
 enum network_role {
     ROLE_MIGRATION = 1,
@@ -25,32 +25,33 @@ enum network_role {
     ROLE_MANAGEMENT = 16
 };
 
-/* ---- apply/network.c ---- */
+/* ---- network/apply.c ---- */
 
 int cmd_network_add(struct apply *a);
 int cmd_network_remove(struct apply *a);
 int apply_node_networks(struct apply *a);
-/* The node was removed. */
+/* Clears the addresses of a node that was removed from the cluster. */
 void networks_forget(struct state *s, uint32_t node);
 
 /* ---- choose_network.c ---- */
 
-/* The networks that a live migration between these nodes may take, the best first; how many there are.
- * `more`: decisions that are not applied yet. */
+/* Lists the networks that a live migration between these nodes can use, best first, and returns their
+ * number. `more` holds decisions that are not applied yet, and may be NULL. */
 unsigned network_ways(const struct state *s, const struct decisions *more, uint32_t from, uint32_t to,
                       const struct network *way[NETWORKS_KEPT]);
-/* Decides for a JOB_MIGRATE whose ends are known; its why says so. */
+/* Chooses the network of a JOB_MIGRATE event whose source and target are set, and adds the reason to
+ * job->why. */
 void network_choose(struct decide *d, struct event *job);
-/* REQ-L12: a network has appeared or failed, so running migrations may get another one. */
+/* Reassigns the running migrations after a network has appeared or failed (REQ-L12). */
 void networks_respread(struct state *s);
-/* The memory of the operation's VM goes, or went, that way; empty: by corosync's addresses. */
+/* Records the network that the operation's migration uses; "" means corosync's addresses. */
 void network_taken(struct state *s, uint64_t op, const char *network);
 /*
- * For the agent of a JOB_MIGRATE: "NAME=ADDRESS/MIB NAME=ADDRESS/MIB", the target's address in each network
- * that it may take, the one that was decided on first, and how many MiB a second it may send there; 0: any.
+ * Formats the usable networks for the agent of a JOB_MIGRATE, the chosen one first: "NAME=ADDRESS/MIB
+ * ...". ADDRESS is the target's address, and MIB is the bandwidth limit in MiB/s, or 0 for none.
  */
 void network_list_ways(const struct state *s, const struct job *j, char *out, size_t size);
-/* What its operation allows it anywhere, in MiB a second; 0: any. */
+/* Returns the bandwidth limit of the job's operation in MiB/s, or 0 if it has none. */
 unsigned network_own_limit(const struct state *s, const struct job *j);
 
 #endif

@@ -7,7 +7,8 @@ void certificate_revoke(struct state *s, const struct node *n)
     char *all = s->revoked;
     size_t more = strlen(n->serials) + 1, drop = 0;
 
-    while (strlen(all + drop) + more >= sizeof s->revoked) { /* the oldest: their time is over by now */
+    /* The list is full: drop the oldest, which have expired by now. */
+    while (strlen(all + drop) + more >= sizeof s->revoked) {
         drop += strcspn(all + drop, " ");
         drop += strspn(all + drop, " ");
     }
@@ -34,7 +35,7 @@ int apply_node_certificate(struct apply *a)
     if (strlen(serials) >= sizeof n->serials || serials[strspn(serials, "0123456789abcdef ")] != '\0') {
         return reject(a, RC_BAD_INPUT, "node '%s' reported an invalid certificate serial number", n->name);
     }
-    if (serials[0] != '\0' && strcmp(n->serials, serials) != 0) { /* nobody else may use the old one */
+    if (serials[0] != '\0' && strcmp(n->serials, serials) != 0) { /* revoke the replaced certificates */
         certificate_revoke(a->s, n);
         text_copy(n->serials, sizeof n->serials, serials);
     }

@@ -1,6 +1,6 @@
 /*
- * certificate.h - what each host has told of its certificates, and those that the hosts refuse since their
- * node was removed. Level 6. The hosts make all of them themselves: agents/host/certificates.c.
+ * certificate.h - the certificate status that each node reports, and the list of revoked certificates
+ * (feature level 6). The hosts create the certificates themselves, in agents/host/certificates.c.
  */
 #ifndef CLUSTERD_CORE_CERTIFICATE_H
 #define CLUSTERD_CORE_CERTIFICATE_H
@@ -8,7 +8,7 @@
 #include "core/apply/apply.h"
 
 int apply_node_certificate(struct apply *a);
-/* The node is removed: from now on the others refuse what it has. */
+/* Revokes the node's current certificates, because the node is removed or has replaced them. */
 void certificate_revoke(struct state *s, const struct node *n);
 
 #endif

@@ -25,7 +25,7 @@ int apply_node_libvirt(struct apply *a)
     return 0;
 }
 
-/* A node that is joining counts: if clusterd restarts while libvirtd hangs, the node never gets online. */
+/* Includes a joining node, because a node never gets online if clusterd restarts while libvirtd hangs. */
 static bool is_hung(const struct node *n)
 {
     return n->libvirt.health == LIBVIRT_HUNG && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
@@ -36,7 +36,8 @@ static bool is_overdue(const struct state *s, const struct node *n)
     return is_hung(n) && s->opt.libvirt_fence_ms != 0 && n->libvirt.waited_ms >= s->opt.libvirt_fence_ms;
 }
 
-/* Differs for each hang, and starts the timer again when the option changes. */
+/* Identifies the timer. The key changes with each hang and with libvirt_fence_ms, which restarts the
+ * timer. */
 static uint64_t timer_key(const struct state *s, const struct node *n)
 {
     return n->libvirt.since << 32 | s->opt.libvirt_fence_ms;
@@ -62,7 +63,8 @@ int deadline_libvirt(struct apply *a, struct node *n)
 
 /* ---- what prevents fencing ---- */
 
-/* N6: a common cause, such as a faulty update or hung storage, would take down one host after the other. */
+/* Whether libvirt responds on all other nodes. If not, the cause may be shared, such as a faulty update or
+ * hung storage, and fencing would take down one host after another (N6). */
 static bool others_respond(const struct state *s, const struct node *n, node_set silent, char why[TEXT_SIZE])
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -119,7 +121,8 @@ bool libvirt_allows_fence(const struct state *s, const struct node *n, char why[
     return is_overdue(s, n) && state_allows(s, n, 0, why);
 }
 
-/* An exclusive volume is available on no other node before the fence, so its VMs cannot be placed yet. */
+/* Whether the VM needs capacity on another node before the fence. A VM on an exclusive volume is exempt,
+ * because no other node can use that volume until then. */
 static bool needs_place(const struct state *s, const struct vm *vm, uint32_t node)
 {
     (void)node;
@@ -139,8 +142,8 @@ void decide_libvirt(struct decide *d, const struct node *n)
     char why[TEXT_SIZE];
     struct event *e;
 
-    d->nodes_wait |= is_overdue(d->s, n); /* a change of any VM may allow the fence */
-    /* The report may be old, so the node's heartbeat must still say the same. */
+    d->nodes_wait |= is_overdue(d->s, n); /* a change to any VM may allow the fence */
+    /* The report may be old, so the node's heartbeat must confirm that libvirt still does not respond. */
     if (!is_overdue(d->s, n) || (d->w->blind & NODE_BIT(n->id)) == 0 || !is_possible(d, n, why)) {
         return;
     }

@@ -1,5 +1,5 @@
 /*
- * hung_libvirt.h - a node whose libvirtd does not respond (N6).
+ * hung_libvirt.h - handles a node whose libvirtd does not respond (N6).
  *
  * The node restarts libvirtd (shell/vm/libvirt_watch.h) and reports the result. If the restart has failed,
  * the coordinator fences the node after libvirt_fence_ms.
@@ -10,9 +10,9 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-/* EV_NODE_LIBVIRT */
+/* Applies EV_NODE_LIBVIRT, a node's report on the health of its libvirtd. */
 int apply_node_libvirt(struct apply *a);
-/* DL_LIBVIRT */
+/* These list and apply DL_LIBVIRT, the timer after which a node with a hung libvirtd may be fenced. */
 void libvirt_deadlines(const struct state *s, const struct node *n,
                        void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int deadline_libvirt(struct apply *a, struct node *n);
@@ -20,7 +20,7 @@ int deadline_libvirt(struct apply *a, struct node *n);
 bool libvirt_allows_fence(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 
 void decide_libvirt(struct decide *d, const struct node *n);
-/* For people: whether a node with LIBVIRT_HUNG will be fenced, or why not. */
+/* Writes a message that says when a node with LIBVIRT_HUNG will be fenced, or why it will not be. */
 void libvirt_outlook(const struct state *s, const struct world *w, const struct node *n, char out[TEXT_SIZE]);
 
 #endif

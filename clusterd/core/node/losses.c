@@ -1,7 +1,9 @@
 /*
- * losses.c - what the losses of nodes say together. Half of the nodes at once are rather a switch that fails
- * than so many dead hosts, and get time to come back. A node that is lost again and again gets no VMs while
- * others can take them. Neither is a matter of safety: S3 waits for a fence however late it comes.
+ * losses.c - reacts to patterns of node loss.
+ *
+ * If half of the nodes are lost simultaneously, a failed switch is more likely than that many dead hosts,
+ * so they get time to rejoin. A node that is lost repeatedly gets VMs only if no other node can take them.
+ * Neither affects safety: recovery waits for fencing, however late it comes (S3).
  */
 #include "core/node/losses.h"
 
@@ -10,7 +12,7 @@
 
 #include "common/units.h"
 
-#define AT_ONCE_MS 5000 /* corosync sees a switch fail by one change of its ring, or by a few */
+#define AT_ONCE_MS 5000 /* corosync may report one switch failure as several membership changes */
 
 void losses_count(struct apply *a, struct node *n)
 {
@@ -20,10 +22,11 @@ void losses_count(struct apply *a, struct node *n)
     }
 }
 
-/* ---- half of them at once ---- */
+/* ---- simultaneous loss of half the nodes ---- */
 
-/* Those that are lost since the same seconds as n, itself included, and how many were there before that. One
- * alone is never half: of two hosts the quorum's word decides at once. */
+/* Whether at least half of the nodes were lost at about the same time as n. *lost receives their number,
+ * including n, and *of the number of nodes that were up before. A single node never counts as half,
+ * because quorum decides immediately in a two-node cluster. */
 static bool is_half(const struct state *s, const struct node *n, unsigned *lost, unsigned *of)
 {
     *lost = *of = 0;
@@ -53,7 +56,7 @@ int apply_node_awaited(struct apply *a)
     return 0;
 }
 
-/* L1: whose power is off need not be waited for. Its devices are asked once. */
+/* Queries the node's fence devices, once per loss. A node that is powered off needs no grace period (L1). */
 static void ask_the_power(struct decide *d, const struct node *n)
 {
     struct event *e;
@@ -75,7 +78,8 @@ static void ask_the_power(struct decide *d, const struct node *n)
     }
 }
 
-/* Whether it begins to wait, or would if this was more than an explanation. */
+/* Starts the node's grace period if it qualifies, and returns whether it does. Under `explain`, emits
+ * nothing. */
 static bool begins(struct decide *d, const struct node *n)
 {
     unsigned lost, of;
@@ -109,7 +113,7 @@ bool losses_wait(struct decide *d, const struct node *n)
     return true;
 }
 
-/* ---- one again and again ---- */
+/* ---- repeated losses of one node ---- */
 
 unsigned losses_of(const struct state *s, const struct node *n)
 {
@@ -159,12 +163,12 @@ void losses_forget(struct node *n)
     n->unsteady = false;
 }
 
-/* ---- their times ---- */
+/* ---- timers ---- */
 
 void losses_deadlines(const struct state *s, const struct node *n,
                       void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
-    int64_t gone = s->time_ms - n->lost_ms[0]; /* so that a new coordinator does not begin anew */
+    int64_t gone = s->time_ms - n->lost_ms[0]; /* so that a new coordinator does not restart the timer */
     uint32_t ms = s->opt.unsteady_window_ms;
 
     if (n->patience == PATIENCE_RUNS) {

@@ -1,23 +1,24 @@
-/* losses.h - what the losses of nodes say together: half of them at once, or one again and again. */
+/* losses.h - reacts to patterns of node loss: many nodes lost simultaneously, or one node lost repeatedly. */
 #ifndef CLUSTERD_CORE_LOSSES_H
 #define CLUSTERD_CORE_LOSSES_H
 
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-/* The node is lost as of this entry: that is counted. */
+/* Records that the node was lost at the time of this entry. */
 void losses_count(struct apply *a, struct node *n);
-/* Its fence waits, for it was lost with half of the others, and may come back by itself. */
+/* Whether to delay fencing, because the node was lost together with half of the cluster and may rejoin. */
 bool losses_wait(struct decide *d, const struct node *n);
 int apply_node_awaited(struct apply *a);
-/* How often it was lost within the window; has it been too often? */
+/* losses_of() counts the node's losses within unsteady_window_ms. losses_judge() marks the node as
+ * unstable if there were too many. */
 unsigned losses_of(const struct state *s, const struct node *n);
 void losses_judge(struct decide *d, const struct node *n);
 int apply_node_unsteady(struct apply *a);
-/* It takes VMs as any other. */
+/* Clears the node's loss history, so that it no longer counts as unstable. */
 void losses_forget(struct node *n);
 
-/* Their times, and what follows when these are over. */
+/* These list and apply the timers DL_OUTAGE (the fencing delay) and DL_STEADY (the node is stable again). */
 void losses_deadlines(const struct state *s, const struct node *n,
                       void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int deadline_outage(struct apply *a, struct node *n);

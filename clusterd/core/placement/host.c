@@ -1,17 +1,18 @@
 /*
- * placement/host.c - what a VM takes from its host, and which nodes have it (D1). Only a node knows where
- * names lead: it says so by EV_VM_HOST. Two hosts' files of one name count as one only if their checksums
- * agree.
+ * host.c - tracks the host resources that a VM depends on, and which nodes have them (D1).
+ *
+ * Only a node can resolve paths on its host, and it reports the result with EV_VM_HOST. Files with the
+ * same path on two hosts count as the same file only if their checksums match.
  */
 #include "core/op/op.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define NOTHING   1u         /* no file of its own there, said of a node where the VM has run */
-#define NOT_NAMED UINT64_MAX /* it ran on a file that no name leads to any more */
+#define NOTHING   1u         /* checksum value: the VM has no host-local files on the node */
+#define NOT_NAMED UINT64_MAX /* checksum value: the VM ran on a file that has been deleted */
 
-/* ---- which nodes have it ---- */
+/* ---- which nodes have a VM's resources ---- */
 
 bool vm_takes_of_host(const struct vm *vm)
 {
@@ -19,8 +20,8 @@ bool vm_takes_of_host(const struct vm *vm)
            vm->fixed[0] != '\0';
 }
 
-/* The checksum that counts: of the node where it ran last; before that, the one that all say who have any. 0:
- * they differ, and nobody knows which is meant. */
+/* Returns the checksum that a node's files must have: that of the node where the VM last ran, or else the
+ * one that all reporting nodes agree on. Returns 0 if they disagree. */
 static uint64_t files_meant(const struct vm *vm)
 {
     uint64_t one = 0;
@@ -64,12 +65,13 @@ node_set vm_hosts_silent(const struct state *s, const struct vm *vm)
     return silent;
 }
 
-/* A block device has no name but its host's, unless storage or LVM gives it one.
- * A13: a volume drain stores these texts in the state (volume_drain_refused). */
+/* Returns true, with the reason, if the node reports a different block device than the one the VM uses. A
+ * device name is local to its host, unless the storage or LVM provides an identity. The texts need
+ * WORDING, because volume_drain_refused() stores them in the state (A13). */
 static bool device_differs(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
     if (vm->files == NULL || vm->files[node] == 0 || has_files(vm, node)) {
-        return false; /* it has not said yet, or the same */
+        return false; /* not reported yet, or the same device */
     }
     if (files_meant(vm) != 0) {
         text_format(why, TEXT_SIZE,
@@ -88,7 +90,7 @@ static bool device_differs(const struct state *s, const struct vm *vm, uint32_t 
     return true;
 }
 
-/* Below level 7 the cluster keeps only the last reason that any node gave. */
+/* Returns what the node lacks. Below level 7, only the last reason that any node gave is stored. */
 static const char *lacks_why(const struct vm *vm, uint32_t node)
 {
     const char *why = vm->lacks_why != NULL ? vm->lacks_why[node] : NULL;
@@ -163,9 +165,9 @@ bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char w
     return *to != all && (vm->disk_only_on == 0 || disk != NULL);
 }
 
-/* ---- what a node says ---- */
+/* ---- reports from nodes ---- */
 
-/* Whole numbers, as all others in events. */
+/* Returns the event's checksum, remapped so that it never equals NOTHING or NOT_NAMED. */
 static uint64_t files_of(const struct event *e)
 {
     uint64_t v = event_get_u64(e, "files", 0);
@@ -180,17 +182,18 @@ static const char *text_of(const struct event *e, const char *key)
     return text != NULL ? text : "";
 }
 
-/* What is known of the VM's files when node has said this. */
+/* Returns the value that vm->files_ran gets when this report is applied. */
 static uint64_t ran_after(const struct vm *vm, const struct event *e)
 {
     const struct claim *c = vm_claim(vm, e->node);
     uint64_t files = files_of(e);
-    /* D10: of files on volumes the record says more, and an operator can confirm a replacement. */
+    /* Deleted files on volumes are left to the image record, where an operator can confirm a replacement
+     * (D10). */
     bool unnamed = event_get(e, "unnamed") != NULL && (files != 0 || !vm->images.learned);
 
     if (c != NULL && vm->claims == 1 &&
-        (c->obs == OBS_RUNNING ||
-         (c->obs == OBS_PAUSED && c->ran && !c->half))) { /* what it runs on counts */
+        (c->obs == OBS_RUNNING || (c->obs == OBS_PAUSED && c->ran &&
+                                   !c->half))) { /* the files that the VM runs on are authoritative */
         return unnamed                                                 ? NOT_NAMED
                : files != 0 || vm->files != NULL || vm->files_ran != 0 ? (files != 0 ? files : NOTHING)
                                                                        : 0;
@@ -236,7 +239,7 @@ static int put_files(struct vm *vm, uint32_t node, uint64_t files)
     return 0;
 }
 
-/* Level 7: the node lacks something, for its own reason. False: out of memory. */
+/* Records what the node lacks, with a reason per node (level 7). Returns false if memory runs out. */
 static bool put_lack(struct vm *vm, uint32_t node, const char *text, bool feature)
 {
     char why[TEXT_SIZE], *copy;

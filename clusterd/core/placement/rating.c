@@ -6,7 +6,8 @@
 #define LIGHT_PERCENT 50
 #define CLASS_PERCENT 10
 
-/* Reading every VM is too slow for each round, so the first rating of a round does it. */
+/* Returns the expected load of all nodes. It is computed on first use, because reading every VM in every
+ * round is too slow. */
 static const struct expected *expected(const struct decide *d)
 {
     struct expected *e = &((struct decide *)(uintptr_t)d)->expected;
@@ -64,7 +65,7 @@ struct rating rating_of(const struct decide *d, const struct vm *vm, uint32_t no
     return rate(d, vm, load_demand(d->w->loads, vm), node);
 }
 
-/* Whether a is better than b. *ground: the figure that decides. */
+/* Whether a is better than b. *ground receives the deciding criterion. */
 static bool is_better(const struct rating *a, const struct rating *b, enum place_ground *ground)
 {
     if (a->overloaded != b->overloaded) {

@@ -1,16 +1,15 @@
 /*
- * spare.c - how many nodes may be lost so that all their VMs still find a place on the others.
+ * spare.c - computes the failover capacity: how many nodes may fail while all VMs still fit on the others.
  *
- * For each node, and in small clusters for each set of nodes, the placement of its VMs is played as a
- * recovery would do it: by priority, then by size, each to the best node that has room and that its rules and
- * volumes allow. A recovery moves VMs aside besides, so it finds places for no fewer. It differs in two ways:
- * VMs that a rule keeps together come as one, and one that is down already may push others aside. Load is
- * ignored here, and a recovery ignores it too if a VM would otherwise stay down (plan.c:
- * rating_places_all()).
+ * The failure of each node, and in small clusters of each set of nodes, is simulated. The VMs are placed
+ * as in a recovery: by priority, then by size, each on the best node that its rules, its volumes and the
+ * free capacity allow. A real recovery can also reassign VMs, so it places at least as many. It differs in
+ * two ways: VMs in a 'together' rule are placed as one, and a VM that is already down may displace others.
+ * Load is ignored here; a recovery also ignores it if a VM would otherwise stay down (rating_places_all()
+ * in plan.c).
  *
- * Large clusters have too many sets. There a bound stands in for them, which promises less than there is: a
- * VM finds no place only once no node has as much left as the largest VM needs. Rules and volumes do not
- * count in it.
+ * Large clusters have too many sets, so a conservative bound is used instead: a VM can fail to fit only
+ * once no node has as much free capacity as the largest VM needs. The bound ignores rules and volumes.
  */
 #include "core/op/op.h"
 #include "core/placement/impl.h"
@@ -18,36 +17,36 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOKS_MAX 200000 /* VMs that are looked at in all sets of so many nodes: about a millisecond … */
-#define SET_COST  64     /* … a set itself being as much as so many, … */
-#define DOWN_COST 16     /* … and a VM that is down already, which is placed in each */
+#define LOOKS_MAX 200000 /* work limit per set size, in VMs examined: about a millisecond */
+#define SET_COST  64     /* cost of one set, in the same unit */
+#define DOWN_COST 16     /* cost of a VM that is already down, which every set must place */
 
-/* A VM that would have to start elsewhere. What is asked of it again and again stands here: thousands of VMs
- * are far apart in memory. */
+/* A VM that would have to restart elsewhere. Its frequently read values are cached here, because thousands
+ * of struct vm are scattered in memory. */
 struct item {
     struct vm *vm;
     uint64_t mib;
     uint32_t cpus, priority;
-    unsigned at;    /* in the order of their names */
-    bool ruled;     /* a rule names it; otherwise `vm` need not be read or written */
-    node_set nodes; /* that could take it */
-    uint32_t on;    /* 0: it is down already, and takes a place where there is one again */
-    unsigned next;  /* the next item with the same `on`; round.items: there is none */
+    unsigned at;    /* position in name order, to break ties */
+    bool ruled;     /* the VM is in a rule; otherwise `vm` is not accessed */
+    node_set nodes; /* nodes that could take the VM */
+    uint32_t on;    /* the VM's node; 0: already down, and placed wherever it fits */
+    unsigned next;  /* index of the next item with the same `on`, or round.items */
 };
 
-/* What each node takes for certain while some VM finds no place anywhere: in MiB, a vCPU counting as so many.
- */
+/* For the bound: the capacity that each node is certain to fill before any VM fails to fit, and what its
+ * own VMs need. Both are in MiB, with a vCPU counted as vcpu_mib. */
 struct bound {
     uint64_t takes[NODES_MAX + 1], needs[NODES_MAX + 1], vcpu_mib;
 };
 
 struct round {
     struct decide d;
-    struct item *item;             /* owned; in the order in which they are placed */
-    unsigned items, down;          /* down: those of them that are so already */
-    unsigned first[NODES_MAX + 1]; /* by `on`, the start of that list */
-    node_set alive, lost; /* nodes that may be lost, and those that are: their VMs need a place in any case */
-    struct bound bound;   /* made at the first need of it */
+    struct item *item;             /* owned; in placement order */
+    unsigned items, down;          /* down: how many of the items are already down */
+    unsigned first[NODES_MAX + 1]; /* the first item of each node's list */
+    node_set alive, lost;          /* nodes that could fail; nodes that already have */
+    struct bound bound;            /* computed on first use */
     bool bounded;
     struct spare *out;
 };
@@ -61,7 +60,7 @@ static int item_cmp(const void *a, const void *b)
                                       : (x->at > y->at) - (x->at < y->at);
 }
 
-/* What is left on the node beside it; -1: it has no room there. */
+/* Returns the node's free memory after adding the VM, or -1 if the VM does not fit. */
 static int64_t room_left(const struct decide *d, const struct item *it, uint32_t node)
 {
     uint64_t mib = d->used.mib[node] + it->mib;
@@ -71,7 +70,7 @@ static int64_t room_left(const struct decide *d, const struct item *it, uint32_t
                : -1;
 }
 
-/* 0: there is none. */
+/* Places the VM on the best node that is not in `lost`, and returns that node, or 0. */
 static uint32_t put(struct decide *d, const struct item *it, node_set lost)
 {
     enum place_ground ground;
@@ -117,7 +116,7 @@ static const struct item *next_item(const struct round *r, unsigned *list, unsig
     return it;
 }
 
-/* These nodes are lost. Returns how many VMs find no place; the worst set so far is kept. */
+/* Simulates the loss of these nodes, and returns how many VMs do not fit. Keeps the worst case in r->out. */
 static unsigned play(struct round *r, node_set lost)
 {
     const struct usage before = r->d.used;
@@ -151,7 +150,7 @@ static unsigned play(struct round *r, node_set lost)
     return now.without;
 }
 
-/* All sets of n of these nodes, together with `lost`. */
+/* Simulates the loss of `lost` plus every subset of n nodes from `of`. */
 static void play_all(struct round *r, node_set of, unsigned n, node_set lost)
 {
     if (n == 0) {
@@ -203,7 +202,8 @@ static void bound_make(struct round *r)
     }
 }
 
-/* The n nodes whose loss costs most, and whether the others have room for certain. */
+/* Whether the bound guarantees capacity after the loss of any n nodes. *worst receives the n most costly
+ * nodes. */
 static bool bound_holds(struct round *r, unsigned n, node_set *worst)
 {
     const struct bound *b = &r->bound;
@@ -243,11 +243,11 @@ static bool bears(struct round *r, unsigned n)
     if (bound_holds(r, n, &worst)) {
         return true;
     }
-    (void)play(r, worst); /* whom it would hit */
+    (void)play(r, worst); /* to name the VMs that would not fit */
     return false;
 }
 
-/* Where it is, or has its place; 0: nowhere. */
+/* Returns the node where the VM runs or is queued to start, or 0. */
 static uint32_t place_to_lose(const struct state *s, const struct vm *vm)
 {
     uint32_t where = vm_where(s, vm);
@@ -277,14 +277,15 @@ static void item_add(struct round *r, struct vm *vm, uint32_t on)
     }
 }
 
-/* A VM that is to start takes its room first. False: there is none. */
+/* Places the VM that the caller wants to start or migrate, before any failure is simulated. Returns false
+ * if it does not fit. */
 static bool start(struct round *r, struct vm *more, uint32_t to)
 {
     struct item it = item_of(r, more, 0);
     uint32_t node;
 
     for (node_set left = vm_claim_set(more) & more->reserved_on; left != 0;
-         left &= left - 1) { /* it migrates */
+         left &= left - 1) { /* a migration frees the source */
         r->d.used.mib[node_set_first(left)] -= more->reserved_mib;
         r->d.used.cpus[node_set_first(left)] -= more->reserved_cpus;
     }

@@ -1,12 +1,12 @@
-/* apply.c - how commands, steps and job results change a rolling update. */
+/* apply.c - applies the commands, steps and job results of a rolling update. */
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
 
 #include <string.h>
 
 #define MINUTE_MS   60000
-#define PATIENCE_MS (5 * MINUTE_MS)  /* for a check that may pass by itself */
-#define BLOCKED_MS  (60 * MINUTE_MS) /* for an operator to move or stop a VM */
+#define PATIENCE_MS (5 * MINUTE_MS)  /* how long to wait for a failing check to pass */
+#define BLOCKED_MS  (60 * MINUTE_MS) /* how long to wait for an operator to move or stop a VM */
 
 const struct rolling_row rolling_table[ROLLING_STEPS] = {
     [ROLLING_CHECK] = {"check", "checking the cluster", JOB_NONE, 0},
@@ -62,13 +62,13 @@ bool rolling_holds_level(const struct state *s)
     return rolling_running(s) != NULL;
 }
 
-/* The running update's host; NULL: it is between two hosts. */
+/* Returns the host that is being updated, or NULL between two hosts or without a running update. */
 static struct node *host_of(const struct state *s)
 {
     return rolling_running(s) != NULL ? state_node(s, s->rolling.node) : NULL;
 }
 
-/* ---- it begins and ends ---- */
+/* ---- beginning and finishing an update ---- */
 
 static void restart_timer(const struct apply *a)
 {
@@ -93,7 +93,8 @@ static void due(struct apply *a, struct op *o, const char *missed)
     (void)o;
     enter(a, ROLLING_CHECK);
     a->s->rolling.began_ms = a->e->time_ms;
-    if (missed != NULL && a->s->rolling.until_ms == 0) { /* otherwise the window decides */
+    /* A late start is fine within a maintenance window. */
+    if (missed != NULL && a->s->rolling.until_ms == 0) {
         text_copy(a->s->rolling.abort, sizeof a->s->rolling.abort, missed);
     }
 }
@@ -164,7 +165,7 @@ static int begin(struct apply *a)
     return 0;
 }
 
-/* A job is never interrupted, so decide.c ends the update. */
+/* Only lifts a pause. A job is never interrupted, so decide.c finishes the cancellation. */
 static int cancel(struct apply *a, struct op *o)
 {
     (void)o;
@@ -191,7 +192,8 @@ static void ended(struct apply *a, const struct op *o)
     if (rolling_owns(a->s, drain)) {
         op_finish(a, drain, OPS_CANCELLED, "the update has ended");
     }
-    /* N8: a host that was changed stays in maintenance. Any other one may be needed, say after a crash. */
+    /* A host that was changed stays in maintenance (N8). An unchanged one returns to service, because it
+     * may be needed, for example after another node crashed. */
     if (n != NULL && n->state == NODE_ONLINE && n->op == 0 && !n->update.changed && !drain_failed) {
         return_to_service(a, n);
     }
@@ -293,7 +295,7 @@ int apply_rolling_step(struct apply *a)
     u->install_ms = e->num == ROLLING_INSTALL ? e->time_ms : u->install_ms;
     u->peer = e->num == ROLLING_CANARY_IN ? e->to : u->peer;
     u->node = e->num == ROLLING_CHECK ? 0 : n->id;
-    state_op(a->s, u->op)->node = u->node; /* not `o`: the drain may have moved it */
+    state_op(a->s, u->op)->node = u->node; /* not `o`: adding the drain may have reallocated it */
     enter(a, (enum rolling_step)e->num);
     return 0;
 }
@@ -338,7 +340,7 @@ int rolling_apply_job(struct apply *a, enum job_kind kind)
         (kind == JOB_HOST_REBOOT && n->booted > u->step_index)) {
         return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
     }
-    if (changes && rolling_host_is_needed(a->s, n, why)) { /* N8 */
+    if (changes && rolling_host_is_needed(a->s, n, why)) { /* the state may have changed (N8) */
         return reject(a, RC_REFUSED, "%.300s (N8)", why);
     }
     if (state_add_job(a->s, a->index, kind) == NULL) {
@@ -366,9 +368,9 @@ void rolling_job_ended(struct apply *a, const struct job *j, const char *failure
     restart_timer(a);
 }
 
-/* ---- L2: every wait ends ---- */
+/* ---- timeouts (L2) ---- */
 
-/* Jobs, drains and wake-ups have their own deadlines. */
+/* Whether the step needs its own timer. Jobs, drains and wake-ups have their own deadlines. */
 static bool is_waiting(const struct state *s)
 {
     const struct rolling *u = &s->rolling;

@@ -1,4 +1,4 @@
-/* checks.c - what must hold before and after a host is updated, and what its drain would do. */
+/* checks.c - the checks before and after a host is updated, and the prediction of its drain. */
 #include "core/exclusive/exclusive.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#define GUESS_HOST_MS 600000 /* to install, reboot and verify */
+#define GUESS_HOST_MS 600000 /* default time to install, reboot and verify a host */
 
 bool rolling_host_is_needed(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
@@ -108,7 +108,7 @@ bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[T
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(s, id);
-        bool for_votes; /* an operator has drained it, so it needs no volumes */
+        bool for_votes; /* drained by an operator: needed only for its vote, not its volumes */
 
         if (n == NULL || (may_sleep && n->sleep.state == SLEEP_OFF)) {
             continue;
@@ -121,7 +121,7 @@ bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[T
     return has_other_operation(s, why) || has_bad_replica(s, why);
 }
 
-/* ---- the order and the time ---- */
+/* ---- host order and duration ---- */
 
 static unsigned vms_on(const struct state *s, uint32_t node)
 {
@@ -131,9 +131,9 @@ static unsigned vms_on(const struct state *s, uint32_t node)
     return n;
 }
 
-/* A host that an earlier update has left in maintenance is first, so that only one is out of service. The
- * coordinator is last, so that it changes only once. The VMs of the first host move twice, so it is the one
- * with the fewest. */
+/* Ranks the hosts; the lowest is updated first. A host that an earlier update left in maintenance comes
+ * first, so that only one is out of service. The coordinator comes last, so that it changes only once. The
+ * others go by their number of VMs, because the first host's VMs move twice. */
 static uint64_t rank(const struct state *s, uint32_t id)
 {
     return s->node[id].update.held ? 0 : id == s->coordinator ? UINT64_MAX : 1 + (uint64_t)vms_on(s, id);
@@ -149,7 +149,7 @@ uint32_t rolling_next_host(const struct state *s, node_set pending)
     return best;
 }
 
-/* Updates differ more than hosts do, so the longest time in this update counts if there is one. */
+/* Updates differ more than hosts do, so prefer the longest time measured in the current update. */
 uint32_t rolling_host_ms(const struct state *s, uint32_t node, bool *guess)
 {
     node_set timed = s->rolling.done & ~s->rolling.skipped;
@@ -166,7 +166,7 @@ uint32_t rolling_host_ms(const struct state *s, uint32_t node, bool *guess)
     return ms < INT32_MAX ? (uint32_t)ms : INT32_MAX;
 }
 
-/* ---- where the VMs would go ---- */
+/* ---- predicting a drain ---- */
 
 static bool lacks_room(const struct decide *d, const struct vm *vm)
 {

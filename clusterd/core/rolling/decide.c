@@ -1,4 +1,4 @@
-/* decide.c - the next step of a rolling update, or its end. */
+/* decide.c - decides the next step of a rolling update, or finishes it. */
 #include "common/units.h"
 #include "core/op/op.h"
 #include "core/rolling/rolling.h"
@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define JOBS_MAX 5 /* of one step; a job is lost, and repeated, when its node's clusterd restarts */
+#define JOBS_MAX 5 /* attempts per step; a job is lost when its node's clusterd restarts */
 
 struct turn {
     struct decide *d;
@@ -28,7 +28,7 @@ static void fail(const struct turn *t, const char *fmt, ...)
     decide_op_end(t->d, t->o, OPS_FAILED, why);
 }
 
-/* The check may pass by itself, until the step's timer expires. */
+/* Waits for a failing check to pass. Fails the update once the step's timer has expired. */
 static void wait_for(const struct turn *t, const char *why)
 {
     if (!t->u->expired) {
@@ -80,7 +80,8 @@ static void run_job(const struct turn *t, const struct node *on, uint32_t to)
     }
 }
 
-/* REQ-F12. True: the update ends, because the host would not be finished within the window. */
+/* Fails the update, and returns true, if the host cannot be finished within the maintenance window
+ * (REQ-F12). */
 static bool window_ends(const struct turn *t, uint32_t drain_ms)
 {
     bool guess;
@@ -95,7 +96,7 @@ static bool window_ends(const struct turn *t, uint32_t drain_ms)
     return true;
 }
 
-/* ---- before a host ---- */
+/* ---- before updating a host ---- */
 
 struct outlook_of_drain {
     const struct rolling *u;
@@ -119,7 +120,7 @@ static void note_move(void *ctx, const struct rolling_move *m)
     }
 }
 
-/* True if a VM could not leave one of these nodes; the update then waits or ends. */
+/* True if a VM could not leave one of these nodes; the update then waits or fails. */
 static bool is_blocked(const struct turn *t, node_set nodes, uint32_t *drain_ms)
 {
     struct outlook_of_drain out = {.u = t->u};
@@ -136,7 +137,8 @@ static bool is_blocked(const struct turn *t, node_set nodes, uint32_t *drain_ms)
     return out.obstacle[0] != '\0' || t->d->rc != 0;
 }
 
-/* True if the cluster is fit, and the round has decided nothing that could change that. */
+/* Whether the cluster passes its health checks, and this round has made no decision that could change
+ * that. */
 static bool is_calm(const struct turn *t)
 {
     char why[TEXT_SIZE];
@@ -240,7 +242,7 @@ static void step_blocked(const struct turn *t)
     }
 }
 
-/* ---- the host is changed ---- */
+/* ---- updating the host ---- */
 
 static void step_record(const struct turn *t)
 {
@@ -255,7 +257,7 @@ static void change_host(const struct turn *t)
 {
     char why[TEXT_SIZE];
 
-    if (rolling_host_is_needed(t->d->s, t->n, why)) { /* N8 */
+    if (rolling_host_is_needed(t->d->s, t->n, why)) { /* the host must be empty, and all nodes online (N8) */
         wait_for(t, why);
     } else {
         run_job(t, t->n, 0);
@@ -295,9 +297,10 @@ static void step_reboot(const struct turn *t)
     }
 }
 
-/* ---- after a host ---- */
+/* ---- after updating a host ---- */
 
-/* VMs will come from hosts that are not updated yet, so one of those is the better test. 0: there is none. */
+/* Returns the node that sends the canary VM, or 0. Prefers a host that is not updated yet, because the
+ * real VMs will come from such hosts. */
 static uint32_t canary_peer(const struct turn *t)
 {
     node_set peers = (t->d->live_closed & NODE_BIT(t->n->id)) == 0 ? t->d->open & ~t->d->live_closed : 0;
@@ -310,7 +313,7 @@ static void step_verify(const struct turn *t)
     char why[TEXT_SIZE];
     struct event *e;
 
-    /* A node that the operator had drained may be there only for its vote. */
+    /* A node that the operator had drained need not have its volumes; only its vote is needed. */
     if ((t->n->update.held && rolling_host_is_unfit(t->d, t->n, why)) || rolling_lacks_a_node(t->d, why)) {
         wait_for(t, why);
     } else if (t->u->outcome == STEP_OPEN) {
@@ -337,7 +340,7 @@ static void step_canary(const struct turn *t)
 static void step_settle(const struct turn *t)
 {
     const char *ailment = core_ailment(t->d->w, t->n->id);
-    bool ready = decide_ready(t->d, t->n->id); /* it is not for a moment after each election */
+    bool ready = decide_ready(t->d, t->n->id); /* briefly false after each election */
     char why[TEXT_SIZE];
 
     if (t->n->state != NODE_ONLINE || t->n->session != t->u->session) {
@@ -349,9 +352,9 @@ static void step_settle(const struct turn *t)
     }
 }
 
-/* ---- any step ---- */
+/* ---- common to all steps ---- */
 
-/* Neither a pause nor a cancellation leaves the canary VM behind. */
+/* Whether the canary VM is on the host. It must migrate back even if the update is paused or cancelled. */
 static bool has_canary(const struct rolling *u)
 {
     return (u->step == ROLLING_CANARY_IN && u->outcome != STEP_OPEN) ||
