@@ -1,15 +1,16 @@
 /*
- * arbiter.c - corosync's quorum device as a vote without memory (A11).
+ * arbiter.c - supports corosync's quorum device, a tie-breaker that keeps no state (A11).
  *
- * The arbiter, corosync-qnetd on a third host, gives its vote to one half of a cluster that was split, and
- * remembers nothing. It elects nobody and commits nothing here: a half that has its word, and has switched
- * off the other, goes on as by a forced quorum (A16), with nobody's word but its own.
+ * The arbiter, corosync-qnetd on a third host, votes for one half of a split cluster. It takes no part in
+ * the journal's elections or commits. Instead, the chosen half powers the other half off, and then
+ * continues as after a forced quorum (A16), without an operator.
  *
- * Nothing is lost by that as long as each commit needs one of that half, by the set of voters that it knows.
- * Of an even number of votes a majority always has one of each half. But sets change: were a vote taken from
- * this half, or one given to the other, the others could commit alone while this half has not heard of the
- * new set. So the arbiter is a member of the set, without a vote, and its place says that halves count. Votes
- * change only after a committed set without it, which a majority has on its disks, and so one of each half.
+ * No committed entry is lost as long as every commit needs a node of the chosen half. With an even number
+ * of votes, a majority always includes a node of each half. But if a vote were removed from this half or
+ * added to the other, the other half could commit alone before this half learned of the change. The
+ * arbiter is therefore a member without a vote, whose presence means that a half may continue. Votes
+ * change only after a set of members without the arbiter is committed. A majority has stored that set, and
+ * so has a node of each half.
  */
 #include "journal/internal.h"
 
@@ -25,7 +26,7 @@ bool jarbiter_bars(const struct journal *j, const struct journal_members *m, str
     size_t at;
 
     if (!has_arbiter(&j->members) || !has_arbiter(m)) {
-        return false; /* who takes it out leaves the votes as they are */
+        return false; /* the change that removes the arbiter leaves the votes unchanged */
     }
     *first = j->members;
     at = (size_t)(jvoters_find(first, JOURNAL_ARBITER_ID) - first->v);

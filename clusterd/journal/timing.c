@@ -1,20 +1,21 @@
 /*
  * timing.c - the journal's intervals and timeouts.
  *
- * The configured values suit a small, fast cluster. Messages that every node must send become rarer as the
- * cluster grows, and timeouts grow with the delays that this node has seen. Therefore some election succeeds
- * at any size and speed (A3). No safety rule uses these times.
+ * The configured values suit a small, fast cluster. Messages that every node must send become less
+ * frequent as the cluster grows, and timeouts grow with the delays that this node has observed. An
+ * election therefore eventually succeeds at any size and speed (A3). No safety rule depends on these
+ * times.
  */
 #include "journal/internal.h"
 
 #define NODES_PER_HEARTBEAT 8 /* this many nodes may send a periodic message in one heartbeat interval */
 
-#define STOOD_MAX     5     /* times E: others are not excused for longer disks, for they may as well hang */
-#define STOOD_KEPT_MS 10000 /* without a write, as in a cluster at rest */
+#define STOOD_MAX     5 /* most disk latency allowed for, in election timeouts; beyond it, a disk may hang */
+#define STOOD_KEPT_MS 10000 /* the disk latency estimate expires after this long without a write */
 
 #define DELAYS_ALLOWED 4 /* one for each step of an election (STAND, VOTE, APPEND), and one to spare */
 #define DELAY_MAX_MS   15000
-#define DELAY_HALF_MS  10000 /* a delay that does not recur counts half after about this time */
+#define DELAY_HALF_MS  10000 /* half-life of a delay that does not recur */
 
 /* ---- intervals ---- */
 
@@ -23,7 +24,7 @@ uint64_t jtime_round_ms(const struct journal *j)
     uint64_t heartbeat = j->config.heartbeat_ms, most = (uint64_t)j->config.commit_ms * 2 / 5;
     uint64_t round = (j->n_view + NODES_PER_HEARTBEAT - 1) / NODES_PER_HEARTBEAT * heartbeat;
 
-    round = round < most ? round : most; /* A8: two rounds fit into the coordinator's deadline */
+    round = round < most ? round : most; /* two rounds must fit into the coordinator's deadline (A8) */
     return round > heartbeat ? round : heartbeat;
 }
 
@@ -58,10 +59,12 @@ uint64_t journal_allow_ms(const struct journal *j, uint64_t ms)
 }
 
 /*
- * After a host crash, corosync delivers nothing until it has formed a new ring. Nobody else can be elected in
- * that time, so resigning would only add an election to the failover.
- * A9: the coordinator does resign while a node is leaving. Otherwise the deadlines of that departure would
- * expire in the meantime, and the node would leave before its vote is suspended.
+ * The commit deadline is extended after a host crash, because corosync delivers nothing until it has
+ * formed a new membership. No other node can be elected in that time, so resigning would only add an
+ * election to the failover.
+ *
+ * The extension does not apply while a node is leaving. The deadlines of its departure would expire in the
+ * meantime, and the node would leave before its vote is suspended (A9).
  */
 uint64_t jtime_commit_ms(const struct journal *j)
 {
@@ -104,9 +107,9 @@ void jtime_note_delay(struct journal *j, uint64_t ms)
 }
 
 /*
- * The caller may wait for its disk in its only thread: then this is the first event since, and what was said
- * to us meanwhile waits behind it. That time is not the others' silence. What the disk took is forgotten over
- * its next few answers, or after a while without any.
+ * Discounts the time that this node waited for its own disk. The caller may block on the disk in its only
+ * thread, with incoming messages queued meanwhile, so that time must not count as the other nodes'
+ * silence. The latency estimate decays over the next few writes, or expires without any.
  */
 static void note_disk(struct journal *j, const struct journal_event *event)
 {

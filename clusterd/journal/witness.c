@@ -1,7 +1,6 @@
 /*
- * witness.c - the disk witness is asked (A12): one I/O at a time, each begun by jwitness_flush() when it is
- * due. witness.h explains the whole; witness_judge.c judges what was read, witness_copy.c keeps this node's
- * copy there, and witness_take.c reads those of others.
+ * witness.c - schedules the I/O to the disk witness (A12). jwitness_flush() starts each I/O when it is
+ * due, one at a time. witness.h explains the design.
  */
 #include "journal/internal.h"
 
@@ -9,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RETRY_MS 500 /* after an I/O that failed, or a disk that is not ours */
+#define RETRY_MS 500 /* delay after a failed I/O */
 
 static const struct journal_member *member(const struct journal *j)
 {
@@ -23,7 +22,8 @@ bool wit_usable(const struct journal *j)
     return m != NULL && j->wit.label.incarnation != 0 && j->wit.label.incarnation == m->incarnation;
 }
 
-/* Only who belongs to the cluster may write there: one whose place is another journal's has no say (A10). */
+/* Whether this node may use the witness. It must be a member with its current journal, not a lost one
+ * (A10). */
 static bool takes_part(const struct journal *j)
 {
     const struct journal_member *self = jvoters_find(&j->members, j->config.node);
@@ -44,7 +44,7 @@ uint32_t wit_last_node(const struct journal *j)
     return last;
 }
 
-/* ---- one I/O ---- */
+/* ---- starting an I/O ---- */
 
 uint64_t wit_place(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t at)
 {
@@ -83,7 +83,7 @@ void wit_write(struct journal *j, enum wit_doing doing, uint64_t offset)
     }
 }
 
-/* ---- what is asked ---- */
+/* ---- heartbeats, polls and initialization ---- */
 
 static uint32_t beat_every_ms(const struct journal *j)
 {
@@ -127,8 +127,8 @@ static void look(struct journal *j)
     (void)wit_begin(j, WIT_LOOK, JOURNAL_WITNESS_READ, 0, (1 + 2 * (uint64_t)w->looked_at) * WIT_BLOCK);
 }
 
-/* A replaced witness enters anew (A10): so does one that has another life's label, or one with too few
- * places. */
+/* Whether the coordinator must initialize the disk, which then joins as a new witness (A10). This applies
+ * to a blank disk, a label with another incarnation, or a label with too few areas. */
 static bool format_is_due(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
@@ -153,7 +153,7 @@ static void format(struct journal *j)
     w->look_due = true;
 }
 
-/* ---- the disk comes and goes ---- */
+/* ---- opening and losing the disk ---- */
 
 static void gone(struct journal *j)
 {
@@ -217,7 +217,7 @@ void jwitness_fini(struct journal *j)
     buf_fini(&j->wit.out);
 }
 
-/* ---- steps ---- */
+/* ---- the I/O loop ---- */
 
 int jwitness_done(struct journal *j, const struct journal_event *event)
 {
@@ -257,7 +257,7 @@ static void go_on(struct journal *j)
     struct jwitness *w = &j->wit;
 
     if (w->scan.node != 0 && j->role != (w->scan.take ? JOURNAL_SEARCH : JOURNAL_CANDIDATE)) {
-        w->scan.node = 0; /* nobody needs it any more */
+        w->scan.node = 0; /* the role has changed, so abandon the scan */
     }
     if (w->scan.node != 0) {
         wit_scan_on(j);
@@ -279,7 +279,7 @@ void jwitness_flush(struct journal *j)
 
     if (w->here && j->now_ms > w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms)) {
         (void)snprintf(w->why, sizeof w->why, "the witness disk is not responding");
-        gone(j); /* until what is under way has returned, and another look */
+        gone(j); /* until the pending I/O returns and a poll succeeds */
     }
     if (w->size != 0 && !w->busy && takes_part(j) && j->now_ms >= w->pause_ms) {
         go_on(j);

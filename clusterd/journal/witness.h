@@ -1,22 +1,26 @@
 /*
- * witness.h - the disk witness (A12), as the journal's own files see it.
+ * witness.h - the journal's internal interface to the disk witness (A12).
  *
- * The witness is a voter that is only a disk. What a voter's process does, the nodes do for it, each for
- * itself, by the rule of Disk Paxos (Gafni and Lamport, 2003): write mine, then read all, and give up on a
- * higher term. Whoever writes later has to read later, so of two that ask for one term at least one sees the
- * other.
+ * The witness is a voter that consists only of a disk. Each node performs the voter's work itself, by the
+ * rule of Disk Paxos (Gafni and Lamport, 2003): write your own block, then read all blocks, and yield to a
+ * higher term. Each node reads after it writes, so if two nodes request the same term, at least one sees
+ * the other.
  *
- * On the disk, in blocks of 4 KiB:
- *   block 0         the label: whose witness it is, and which life of it this is (its incarnation)
- *   two a node      its head, written in turns, so that a torn write costs none that was relied upon: a
- * heartbeat, the highest term that the node has asked the witness's vote for, and where its copy is from 1
- * MiB on   an area for each node with a copy of its journal: a snapshot, and batches of entries. It has two
- * halves: a new copy is whole before a head names it in place of the old one. A node writes only what is its
- * own, one write at a time.
+ * The disk is laid out in blocks of 4 KiB:
  *
- * What the witness has promised is the highest term in any head, and its log the best of all copies. So a
- * node that was away, or begins alone after a blackout, first takes over from there what it lacks: all that
- * was ever committed with the witness's vote is in some copy.
+ * - Block 0 is the label. It names the cluster, and the witness's incarnation, which changes whenever the
+ *   disk is initialized.
+ * - Then each node has two blocks for its header ("head"). They are written alternately, so a torn write
+ *   never destroys a header that was relied on. A header holds a heartbeat, the highest term for which the
+ *   node has requested the witness's vote, and the location of the node's journal copy.
+ * - From 1 MiB on, each node has an area for a copy of its journal: a snapshot, followed by batches of
+ *   entries. The area has two halves, so a new copy is complete before a header refers to it.
+ *
+ * A node writes only its own blocks, one write at a time.
+ *
+ * The witness's promised term is the highest term in any header, and its log is the most up-to-date copy.
+ * Every entry that was committed with the witness's vote is in some copy. A node that was offline, or
+ * starts alone after a power failure, therefore first loads its missing entries from the witness.
  */
 #ifndef CLUSTERD_JOURNAL_WITNESS_H
 #define CLUSTERD_JOURNAL_WITNESS_H
@@ -26,171 +30,176 @@
 
 #define WIT_NODES 64
 #define WIT_BLOCK 4096u
-#define WIT_AREAS (UINT64_C(1) << 20) /* where the nodes' areas begin */
-#define WIT_PIECE (256u * 1024)       /* of entries in one write, of a copy in one read */
+#define WIT_AREAS (UINT64_C(1) << 20) /* offset of the first node's area */
+#define WIT_PIECE (256u * 1024)       /* unit size for writing entries and for reading a copy */
 
 struct jlog;
 
 struct wit_label {
     struct journal_uuid cluster;
-    uint64_t incarnation; /* 0: there is none */
-    uint32_t slots;       /* areas; node ids beyond have no place */
-    uint64_t half;        /* bytes of each of an area's halves: nodes may see the disk's size differently */
+    uint64_t incarnation; /* 0: the disk has no usable label */
+    uint32_t slots;       /* number of areas; higher node IDs have none */
+    uint64_t half;        /* bytes in half an area; stored because nodes may see different disk sizes */
 };
 
 struct wit_copy {
-    uint64_t gen; /* stands in each of its batches; 0: there is no copy */
+    uint64_t gen; /* generation, repeated in each batch; 0: there is no copy */
     uint8_t half;
-    struct journal_snapshot snapshot; /* what it begins with */
-    uint64_t end;                     /* bytes of the half that it takes, … */
-    uint64_t last, last_term;         /* … up to this entry; more may follow */
+    struct journal_snapshot snapshot; /* the snapshot that the copy begins with */
+    uint64_t end;                     /* bytes used in the half */
+    uint64_t last, last_term;         /* the last entry within `end`; more batches may follow */
     struct hash last_chain;
 };
 
 struct wit_head {
-    uint64_t incarnation; /* of the witness */
-    uint32_t node;        /* 0: there is none */
-    uint64_t session;     /* of its daemon */
-    uint64_t beat;        /* one more with each write */
-    uint64_t promise;     /* the highest term that it has asked for */
-    bool leads;           /* it is coordinator, of that term */
+    uint64_t incarnation; /* the witness's incarnation */
+    uint32_t node;        /* 0: there is no valid header */
+    uint64_t session;     /* session of the node's clusterd */
+    uint64_t beat;        /* heartbeat, incremented with each write */
+    uint64_t promise;     /* the highest term for which the node has requested the vote */
+    bool leads;           /* the node is the coordinator of that term */
     struct wit_copy copy;
 };
 
 struct wit_batch {
-    uint64_t prev; /* the entry that it follows; what the copy has beyond is cut off */
+    uint64_t prev; /* the preceding entry; the batch replaces any later entries of the copy */
     struct hash prev_chain;
     unsigned n;
     struct rd entries;
-    size_t size; /* on the disk */
+    size_t size; /* bytes on the disk, including padding */
 };
 
-/* witness_disk.c */
+/* ---- witness_disk.c: the on-disk format ---- */
 uint64_t wit_padded(uint64_t bytes);
-/* Each one block. */
+/* These encode and decode one block. */
 void wit_put_label(struct buf *b, const struct wit_label *l);
 bool wit_get_label(const uint8_t *block, struct wit_label *l);
-/* Neither a label nor zeros: somebody else's data. */
+/* Whether the first block holds foreign data or a newer version's label, so that it must not be
+ * overwritten. */
 bool wit_is_strange(const uint8_t *block);
 void wit_put_head(struct buf *b, const struct wit_head *h);
-/* The newer of a node's two blocks that is whole and of that incarnation; false: neither is. */
+/* Decodes the newer of the node's two header blocks that is intact and has this incarnation. Returns false
+ * if neither is. */
 bool wit_get_head(const uint8_t *blocks, uint64_t incarnation, uint32_t node, struct wit_head *h);
-/* Appends a batch: what follows the copy's last entry, as much as fits a piece. Returns the last entry in it.
- */
+/* Encodes the log entries after the copy's last one as a batch of about WIT_PIECE bytes at most. Returns
+ * the index of the batch's last entry. */
 uint64_t wit_put_batch(struct buf *b, const struct wit_copy *c, const struct jlog *log);
-/* What stands there: nothing of this copy; a batch that goes on beyond these bytes; a batch. */
+/* The result of wit_get_batch(): no batch of this copy, a batch that needs more data, or a complete batch. */
 enum wit_found { WIT_NOTHING, WIT_MORE, WIT_BATCH };
 enum wit_found wit_get_batch(const uint8_t *data, size_t len, uint64_t gen, struct wit_batch *out);
 
-/* ---- this node's side ---- */
+/* ---- this node's state ---- */
 
 enum wit_doing {
-    WIT_LOOK,    /* reads the label and all heads */
+    WIT_LOOK,    /* reads the label and all headers (a "poll") */
     WIT_FORMAT,  /* writes a label */
-    WIT_HEAD,    /* writes this node's head */
-    WIT_COPY,    /* a new copy: its snapshot */
-    WIT_ENTRIES, /* … or any: a batch */
-    WIT_SCAN,    /* reads somebody's copy */
+    WIT_HEAD,    /* writes this node's header */
+    WIT_COPY,    /* writes the snapshot of a new copy */
+    WIT_ENTRIES, /* writes a batch of entries */
+    WIT_SCAN,    /* reads a node's copy */
 };
 
 struct wit_peer {
     struct wit_head head;
-    uint64_t beat_ms; /* when its heartbeat was last seen to move */
-    bool scanned;     /* head.copy's last entry is the real one, since the last look */
-    bool bad;         /* its copy cannot be used */
+    uint64_t beat_ms; /* when the node's heartbeat was last seen to change */
+    bool scanned;     /* head.copy has the copy's true last entry, as of the last poll */
+    bool bad;         /* the node's copy is unusable */
 };
 
 struct jwitness {
-    uint64_t size; /* of the disk; 0: none can be reached */
-    bool busy;     /* an I/O is under way: */
+    uint64_t size; /* the disk's size; 0: no usable disk is open */
+    bool busy;     /* an I/O is in progress, described by the next members */
     enum wit_doing doing;
     uint64_t seq, len, asked_ms;
-    uint64_t took_ms;  /* the last look took so long, … */
-    uint64_t wrote_ms; /* … and the last write */
-    uint64_t pause_ms; /* nothing before: something has failed */
+    uint64_t took_ms;  /* duration of the last poll (WIT_LOOK) */
+    uint64_t wrote_ms; /* duration of the last write */
+    uint64_t pause_ms; /* no I/O before this time, after a failure */
     uint64_t answered_ms;
     bool here;
     char why[JOURNAL_TEXT_MAX];
 
     struct wit_label label;
-    bool strange;         /* the disk holds something else */
-    uint64_t forgetful;   /* the life in which it has lost what was written; 0: none */
-    uint64_t formatted;   /* incarnation of the label that this node has written, not yet a member; 0: none */
-    struct wit_head own;  /* as it is on the disk; node 0: not known yet */
-    uint64_t beats;       /* the highest beat that is certainly there, … */
-    uint64_t written;     /* … and the one that is being written */
-    struct wit_copy copy; /* that this session writes; gen 0: none; … */
-    struct wit_copy grown; /* … and as it is after the batch that is being written */
+    bool strange;          /* the disk holds foreign data */
+    uint64_t forgetful;    /* an incarnation in which the disk lost written data; 0: none */
+    uint64_t formatted;    /* incarnation that this node initialized, until it is a member; 0: none */
+    struct wit_head own;   /* this node's header as on the disk; node 0: not read yet */
+    uint64_t beats;        /* the highest beat that is certainly on the disk */
+    uint64_t written;      /* the beat that is being written */
+    struct wit_copy copy;  /* the copy that this session writes; gen 0: none */
+    struct wit_copy grown; /* that copy after the batch that is being written */
     uint64_t gens;
-    uint64_t
-        wrote; /* the last look began when the copy reached up to here, and was published; 0: it was not */
-    bool look_due;    /* something was written since the last look */
-    bool copy_first;  /* the disk is so slow that a head was due again when the last one had been looked at */
-    uint64_t kept_ms; /* since when somebody has our vote, and we lack what is there; 0: it is not so */
-    uint32_t looked_at;                   /* heads of the nodes up to this one */
-    uint64_t beat_ms, look_ms, follow_ms; /* when the next head, look, and a follower's batch are due */
-    struct wit_peer *peer;                /* owned, by node id */
+    uint64_t wrote;     /* last entry of the published copy when the last poll began; 0: none */
+    bool look_due;      /* something was written since the last poll */
+    bool copy_first;    /* the disk is slow, so the copy goes before the overdue header */
+    uint64_t kept_ms;   /* since when our vote for another node has delayed loading a copy, or 0 */
+    uint32_t looked_at; /* the last poll read the headers up to this node ID */
+    uint64_t beat_ms, look_ms, follow_ms; /* when the next header, poll and follower's batch are due */
+    struct wit_peer *peer;                /* owned array, indexed by node ID */
     struct {
-        uint32_t node; /* whose copy is read; 0: none */
-        bool take;     /* all of it, to be taken over; else only where it ends */
-        bool blob;     /* its snapshot is read, then its batches */
-        uint64_t at;   /* offset in the half of what is read next; start: of data */
+        uint32_t node; /* the node whose copy is being read; 0: none */
+        bool take;     /* load the whole copy; otherwise only find its last entry */
+        bool blob;     /* the snapshot is being read; the batches follow */
+        uint64_t at;   /* offset in the half of the next read; `start` is the offset of `data` */
         uint64_t start;
-        size_t parsed; /* of data */
+        size_t parsed; /* bytes of `data` that have been parsed */
         struct buf data, snapshot;
     } scan;
     struct buf out;
 };
 
-/* witness.c */
+/* ---- witness.c: scheduling the I/O ---- */
 struct journal;
 void jwitness_fini(struct journal *j);
 void jwitness_opened(struct journal *j, const struct journal_event *event);
 int jwitness_done(struct journal *j, const struct journal_event *event);
-/* What is due is begun. */
+/* Starts the next I/O, if one is due. */
 void jwitness_flush(struct journal *j);
 uint64_t jwitness_deadline(const struct journal *j);
-/* The label is of the life that is a member. */
+/* Whether the disk's label has the incarnation that is a member of the journal. */
 bool wit_usable(const struct journal *j);
-/* The highest id of a node that is a member. */
+/* Returns the highest node ID among the members. */
 uint32_t wit_last_node(const struct journal *j);
-/* Where something stands in one half of a node's area. */
+/* Returns the disk offset of position `at` in one half of a node's area. */
 uint64_t wit_place(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t at);
-/* The next I/O; wit_write() writes what is in `out`. */
+/* These start an I/O. wit_write() writes the buffer `out`. */
 struct journal_action *wit_begin(struct journal *j, enum wit_doing doing, enum journal_witness_op op,
                                  uint64_t offset, uint64_t len);
 void wit_write(struct journal *j, enum wit_doing doing, uint64_t offset);
 void wit_write_head(struct journal *j);
 
-/* witness_judge.c: what a look says. */
-/* The nodes in the view are no majority without its vote. */
+/* ---- witness_judge.c: evaluating a poll of the label and headers ---- */
+/* Whether the nodes in the current view need the witness's vote for a majority. */
 bool jwitness_decides(const struct journal *j);
-/* The label and all heads were read. */
+/* Evaluates a poll. `data` holds the label and all headers. */
 void wit_judge(struct journal *j, const uint8_t *data);
 void wit_judge_vote(struct journal *j);
 bool wit_may_take(const struct journal *j);
 
-/* witness_copy.c: this node's copy of its journal. */
-/* This node's log has lost its entries from `from` on; or it is another one. */
+/* ---- witness_copy.c: this node's copy of its journal ---- */
+/* jwitness_cut() handles the truncation of this node's log at entry `from`. jwitness_forget() abandons the
+ * copy, so that a new one is written. */
 void jwitness_cut(struct journal *j, uint64_t from);
 void jwitness_forget(struct journal *j);
-/* A head names the copy that is being written. */
+/* Whether this node's header on the disk refers to the copy that is being written. */
 bool wit_is_published(const struct jwitness *w);
-/* This node's log may take the place of its old copy. */
+/* Whether this node's log may replace its old copy. */
 bool wit_may_copy(const struct journal *j);
 bool wit_copy_is_due(const struct journal *j);
 void wit_copy_on(struct journal *j);
 
-/* witness_take.c: others' copies are read, and what this node lacks is taken over. */
-/* Begins to read a node's copy: all of it, to be taken over; else only where it ends. */
+/* ---- witness_take.c: reading the copies and loading missing entries ---- */
+/* Begins to read a node's copy: completely in order to load it if `take` is set, otherwise only to find
+ * its last entry. */
 void wit_scan(struct journal *j, uint32_t node, bool take);
 void wit_scan_on(struct journal *j);
 void wit_scanned(struct journal *j, const uint8_t *data, uint64_t len);
-/* Of the node whose copy is better than this log, the best; 0: nobody's is. */
+/* Returns the node with the most up-to-date copy if that copy is newer than this node's log, otherwise 0. */
 uint32_t wit_better(const struct journal *j);
-/* The copy is wanted with its snapshot: the log does not reach back, or on, that far. */
+/* Whether loading the copy needs its snapshot, because this node's log does not contain the snapshot's
+ * last entry. */
 bool wit_needs_snapshot(const struct journal *j, const struct wit_copy *c);
-/* scan.snapshot and scan.data are whole. False: they contradict themselves, or what is committed here. */
+/* Loads the copy from the completely read scan.snapshot and scan.data. Returns false if they are
+ * inconsistent, or contradict committed entries. */
 bool wit_take(struct journal *j, const struct wit_copy *c);
 
 #endif

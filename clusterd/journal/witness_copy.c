@@ -1,6 +1,6 @@
 /*
- * witness_copy.c - this node's copy of its journal on the disk witness (A12): what the witness acknowledges
- * is what stands there.
+ * witness_copy.c - maintains this node's copy of its journal on the disk witness (A12). The witness
+ * acknowledges only entries that are in the coordinator's copy.
  */
 #include "journal/internal.h"
 
@@ -9,7 +9,7 @@
 
 #include "common/units.h"
 
-#define FOLLOW_MS 1000 /* a follower's copy is behind by so much */
+#define FOLLOW_MS 1000 /* how far a follower's copy may lag */
 
 bool wit_is_published(const struct jwitness *w)
 {
@@ -17,8 +17,8 @@ bool wit_is_published(const struct jwitness *w)
 }
 
 /*
- * Its old copy may hold what others have committed with the witness's vote, and this node's log lacks. Where
- * a term is open for it, or it leads, its log has all of that (A5, A6), and may take the old one's place.
+ * The old copy may hold entries that were committed with the witness's vote and that this node's log
+ * lacks. The log of the coordinator, or of a follower in an opened term, has all such entries (A5, A6).
  */
 bool wit_may_copy(const struct journal *j)
 {
@@ -32,7 +32,8 @@ static void new_copy(struct journal *j)
     struct journal_action *a;
 
     if (j->store.install || (j->store.busy && j->store.flying.install)) {
-        w->follow_ms = j->now_ms + j->config.heartbeat_ms; /* the snapshot is on its way to our own disk */
+        /* The snapshot is still being written to the local disk. */
+        w->follow_ms = j->now_ms + j->config.heartbeat_ms;
         return;
     }
     memset(&w->copy, 0, sizeof w->copy);
@@ -67,14 +68,14 @@ static void write_entries(struct journal *j)
     w->grown.end += w->out.len;
     (void)jlog_describe(&j->log, w->grown.last, &w->grown.last_term, &w->grown.last_chain);
     if (w->grown.end > w->label.half) {
-        jwitness_forget(j); /* full: a new one begins with a newer snapshot */
+        jwitness_forget(j); /* the half is full: begin a new copy from a newer snapshot */
         return;
     }
     wit_write(j, WIT_ENTRIES, wit_place(w, j->config.node, w->copy.half, w->copy.end));
     w->look_due = wit_is_published(w);
 }
 
-/* Without the witness there is no majority: it is not to be kept waiting. */
+/* Whether the responding nodes lack a majority without the witness, so that commits wait for the copy. */
 static bool is_needed(const struct journal *j)
 {
     unsigned votes = 0;
@@ -114,7 +115,7 @@ void wit_copy_on(struct journal *j)
     w->copy_first = false;
     if (w->copy.gen != 0 &&
         (!jlog_describe(&j->log, w->copy.last, &term, &chain) || !hash_eq(chain, w->copy.last_chain))) {
-        w->copy.gen = 0; /* it was away for so long that our log does not reach back to it */
+        w->copy.gen = 0; /* the copy no longer connects to this node's log */
     }
     if (w->copy.gen == 0) {
         new_copy(j);
@@ -123,14 +124,14 @@ void wit_copy_on(struct journal *j)
         write_entries(j);
     }
     if (!w->busy && w->copy.gen != 0 && !wit_is_published(w)) {
-        wit_write_head(j); /* all of it is there */
+        wit_write_head(j); /* the copy is complete, so publish it */
     }
 }
 
 static void cut(const struct journal *j, struct wit_copy *c, uint64_t from)
 {
     if (c->last >= from && jlog_describe(&j->log, from - 1, &c->last_term, &c->last_chain)) {
-        c->last = from - 1; /* the next batch follows that entry, and so replaces what is there */
+        c->last = from - 1; /* the next batch follows that entry, and replaces the later ones */
     }
 }
 

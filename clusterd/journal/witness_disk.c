@@ -1,4 +1,4 @@
-/* witness_disk.c - the disk witness as bytes (witness.h says what stands where). */
+/* witness_disk.c - encodes and decodes the blocks of the disk witness. witness.h describes the layout. */
 #include "journal/internal.h"
 
 #include <string.h>
@@ -23,7 +23,7 @@ static void pad(struct buf *b, size_t to)
     }
 }
 
-/* Each block ends with the hash of what is before it. */
+/* Pads the block, and appends the hash of its contents. */
 static void close_block(struct buf *b)
 {
     static const struct hash zero;
@@ -81,7 +81,7 @@ bool wit_is_strange(const uint8_t *block)
 
     rd_init(&r, block, WIT_BLOCK);
     if (rd_u64(&r) == LABEL_MAGIC) {
-        return rd_u8(&r) > JOURNAL_FORMAT; /* a newer version's (A13); else a torn one */
+        return rd_u8(&r) > JOURNAL_FORMAT; /* a newer version's label is foreign (A13); a torn one is not */
     }
     for (size_t i = 0; i < WIT_BLOCK; i++) {
         if (block[i] != 0) {
@@ -187,7 +187,7 @@ bool wit_get_head(const uint8_t *blocks, uint64_t incarnation, uint32_t node, st
     return first;
 }
 
-/* Of all but the place where it stands itself. */
+/* Hashes a batch, excluding the field that stores the hash. */
 static struct hash batch_hash(const uint8_t *data, size_t bytes)
 {
     static const struct hash zero;
@@ -206,8 +206,8 @@ uint64_t wit_put_batch(struct buf *b, const struct wit_copy *c, const struct jlo
     buf_u64(b, c->gen);
     buf_u64(b, c->last);
     buf_hash(b, c->last_chain);
-    buf_u32(b, 0); /* entries */
-    buf_u32(b, 0); /* bytes */
+    buf_u32(b, 0); /* number of entries, filled in below */
+    buf_u32(b, 0); /* number of bytes, filled in below */
     buf_hash(b, zero);
     while (last < jlog_last(log) && b->len < WIT_PIECE) {
         jmsg_write_entry(b, jlog_at(log, ++last));

@@ -1,18 +1,19 @@
 /*
- * witness_judge.c - what a look at the disk witness says (A12): whose disk it is, who lives by the heads
- * there, whether it votes for this node, and what it acknowledges.
+ * witness_judge.c - evaluates a poll of the disk witness (A12): whether the disk belongs to this cluster,
+ * which nodes have a heartbeat, whether the witness votes for this node, and which entries it
+ * acknowledges.
  */
 #include "journal/internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define SLOW_MS 1000 /* worth telling: who is left alone waits for several answers */
+#define SLOW_MS 1000 /* slower I/O is reported, because a lone node needs several I/Os in a row */
 
-/* ---- who leads, by the heads ---- */
+/* ---- finding the coordinator in the headers ---- */
 
-/* A heartbeat that has not moved for so long has stopped: its node writes it and we read it, each in its
- * time. */
+/* Whether the node's heartbeat has changed recently. The limit allows for that node's write and for this
+ * node's read. */
 static bool beats(const struct journal *j, uint32_t node)
 {
     const struct wit_peer *p = &j->wit.peer[node];
@@ -21,12 +22,13 @@ static bool beats(const struct journal *j, uint32_t node)
            j->now_ms <= p->beat_ms + jtime_allow_disk_ms(j, j->config.election_ms) + 2 * j->wit.took_ms;
 }
 
-/* Another node is coordinator, by what it writes there; outside: one that is not in our view. */
+/* Whether the headers show another node as a live coordinator. With `outside`, only nodes outside this
+ * node's view count. */
 static bool is_led(const struct journal *j, bool outside)
 {
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
         const struct jpeer *p = journal_peer_find(j, id);
-        bool resigned = jelect_heard(j, p) && p->searching; /* its head may be older */
+        bool resigned = jelect_heard(j, p) && p->searching; /* a message is newer than the header */
 
         if (id != j->config.node && j->wit.peer[id].head.leads && beats(j, id) && !resigned &&
             !(outside && journal_in_view(j, id))) {
@@ -36,7 +38,7 @@ static bool is_led(const struct journal *j, bool outside)
     return false;
 }
 
-/* The highest term in the heads of others. */
+/* Returns the highest term in the other nodes' headers. */
 static uint64_t promised(const struct journal *j)
 {
     uint64_t term = 0;
@@ -49,9 +51,9 @@ static uint64_t promised(const struct journal *j)
     return term;
 }
 
-/* ---- the label and the heads ---- */
+/* ---- reading the label and the headers ---- */
 
-/* False: nothing on this disk is to be relied upon. */
+/* Reads the label. Returns false if nothing on this disk can be trusted. */
 static bool take_label(struct journal *j, const uint8_t *data)
 {
     struct jwitness *w = &j->wit;
@@ -72,7 +74,7 @@ static bool take_label(struct journal *j, const uint8_t *data)
     if (w->strange || !ours || l.slots < wit_last_node(j) || l.incarnation == w->forgetful) {
         memset(&l, 0, sizeof l);
     }
-    if (l.incarnation != w->label.incarnation) { /* another life: what was known of it is void */
+    if (l.incarnation != w->label.incarnation) { /* a new incarnation: discard all cached data */
         jwitness_forget(j);
         memset(w->peer, 0, (WIT_NODES + 1) * sizeof *w->peer);
         memset(&w->own, 0, sizeof w->own);
@@ -83,8 +85,8 @@ static bool take_label(struct journal *j, const uint8_t *data)
 }
 
 /*
- * What is there of our own is what was written: else the disk has gone back in time, say to a snapshot of it,
- * and has forgotten what it promised. It enters anew.
+ * Checks that this node's own header is as recent as its last write. Otherwise the disk was rolled back,
+ * for example to a storage snapshot, and has lost its promises. It must then join as a new witness.
  */
 static bool take_own(struct journal *j, const struct wit_head *h)
 {
@@ -118,7 +120,7 @@ static bool take_heads(struct journal *j, const uint8_t *data)
             p->beat_ms = j->now_ms;
             p->bad = false;
         }
-        /* What a scan found beyond the head's own word stays true for that copy. */
+        /* Keep what a scan of the same copy found beyond the end that the header records. */
         if (h.copy.gen == p->head.copy.gen && h.copy.end < p->head.copy.end) {
             h.copy = p->head.copy;
         }
@@ -128,7 +130,7 @@ static bool take_heads(struct journal *j, const uint8_t *data)
     return true;
 }
 
-/* The other files see the witness as they see a node. */
+/* Updates the witness's struct jpeer, so that the rest of the journal can treat it like a node. */
 static void note_peer(struct journal *j)
 {
     struct jpeer *p = journal_peer(j, JOURNAL_WITNESS_ID);
@@ -142,15 +144,15 @@ static void note_peer(struct journal *j)
     p->incarnation = j->wit.label.incarnation;
     p->empty = !wit_usable(j);
     p->searching = !is_led(j, false);
-    p->willing = false; /* it never stands */
+    p->willing = false; /* the witness is never a candidate */
     p->last_term = best != 0 ? j->wit.peer[best].head.copy.last_term : 0;
     p->last_index = best != 0 ? j->wit.peer[best].head.copy.last : 0;
 }
 
-/* ---- its vote ---- */
+/* ---- the witness's vote ---- */
 
-/* Without it the nodes settle all among themselves: a majority of them has all that was committed, and elects
- * somebody sooner than disks are read. */
+/* Whether the witness has a vote. If not, a majority of the nodes has all committed entries, and elects a
+ * coordinator faster than the disk could be read. */
 static bool has_vote(const struct journal *j)
 {
     const struct journal_member *m = jvoters_find(&j->members, JOURNAL_WITNESS_ID);
@@ -158,16 +160,16 @@ static bool has_vote(const struct journal *j)
     return m != NULL && m->votes > 0;
 }
 
-/* Nobody leads who would tell us what we lack; nor has anybody our vote, for whom our log was no better (A3).
- */
+/* A copy is loaded only if no coordinator could send the missing entries, and this node has not voted for
+ * another candidate on the basis of its current log (A3). */
 bool wit_may_take(const struct journal *j)
 {
     return j->role == JOURNAL_SEARCH && !is_led(j, false) &&
            (j->promise.node == 0 || j->promise.node == j->config.node);
 }
 
-/* Its promise to us is on the disk, and no other's was above it then (A3). Its log is the best of all copies.
- */
+/* Grants the witness's vote if this node's term is on the disk, all other headers have lower terms, and no
+ * copy is newer than this node's log (A3). */
 void wit_judge_vote(struct journal *j)
 {
     struct jwitness *w = &j->wit;
@@ -191,7 +193,8 @@ void wit_judge_vote(struct journal *j)
     }
 }
 
-/* What others know better is taken over from there. A vote that somebody has is over with his term. */
+/* Begins to load a copy that is newer than this node's log. If this node has voted for another candidate,
+ * it first waits for that election, and then moves to the next term. */
 static void consider_taking(struct journal *j)
 {
     struct jwitness *w = &j->wit;
@@ -212,7 +215,8 @@ static void consider_taking(struct journal *j)
     }
 }
 
-/* A6, W1: what the copy had when the look began is acknowledged: nobody has asked for a later term since. */
+/* Acknowledges the entries that the copy held when the poll began, because no node has requested a later
+ * term since (A6, W1). */
 static void acknowledge(struct journal *j)
 {
     struct jwitness *w = &j->wit;
@@ -245,7 +249,7 @@ void wit_judge(struct journal *j, const uint8_t *data)
         return;
     }
     if (promised(j) > j->promise.term && !has_vote(j)) {
-        ; /* it acknowledges nothing, and nobody has to give way */
+        ; /* without a vote, a higher term only prevents the acknowledgement */
     } else if ((j->role == JOURNAL_LEADER || j->role == JOURNAL_CANDIDATE) && promised(j) > j->promise.term) {
         jelect_adopt(j, promised(j));
     } else if (j->role == JOURNAL_LEADER) {
@@ -256,7 +260,7 @@ void wit_judge(struct journal *j, const uint8_t *data)
     jelect_consider(j);
 }
 
-/* ---- what others ask ---- */
+/* ---- queries ---- */
 
 bool jwitness_decides(const struct journal *j)
 {

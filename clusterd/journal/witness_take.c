@@ -1,9 +1,10 @@
 /*
- * witness_take.c - the copies that others keep of their journals on the disk witness (A12): where each ends,
- * and what this node lacks is taken over from there.
+ * witness_take.c - reads the nodes' journal copies on the disk witness (A12), to find their last entries
+ * and to load entries that this node lacks.
  *
- * That is no more than a late message of its author: the copy's log is better than ours (A3), so it has all
- * that we have acknowledged and that was committed. Only who has no coordinator does it.
+ * Loading a copy is equivalent to receiving a delayed message from its author. The copy is more up to date
+ * than this node's log (A3), so it has every committed entry that this node has acknowledged. Only a node
+ * without a coordinator loads a copy.
  */
 #include "journal/internal.h"
 
@@ -56,7 +57,8 @@ static bool room_for(struct journal *j, size_t n)
     return true;
 }
 
-/* The entries behind the copy's snapshot, in j->scratch. SIZE_MAX: no journal has written this. */
+/* Decodes the entries after the copy's snapshot into j->scratch. Returns their number, or SIZE_MAX if the
+ * data is invalid. */
 static size_t unpack(struct journal *j, const struct wit_copy *c)
 {
     const struct buf *data = &j->wit.scan.data;
@@ -89,7 +91,8 @@ static size_t unpack(struct journal *j, const struct wit_copy *c)
     return n;
 }
 
-/* A5, A7: what differs is cut, unless it is committed. */
+/* Appends the entry, first truncating any conflicting entries (A5). Returns false if those are committed
+ * (A7), or the entry does not fit the log. */
 static bool append(struct journal *j, const struct journal_entry *e)
 {
     const struct journal_entry *own = jlog_at(&j->log, e->index);
@@ -139,7 +142,7 @@ bool wit_take(struct journal *j, const struct wit_copy *c)
     return ok;
 }
 
-/* ---- a copy is read ---- */
+/* ---- reading a copy ---- */
 
 void wit_scan(struct journal *j, uint32_t node, bool take)
 {
@@ -167,7 +170,7 @@ void wit_scan_on(struct journal *j)
                     len < most ? len : most);
 }
 
-/* Goes over the batches at hand; whether there may be more of them. */
+/* Parses the batches that have been read so far. Returns whether more may follow. */
 static bool parse(struct jwitness *w, struct wit_copy *c)
 {
     const struct buf *data = &w->scan.data;
@@ -192,10 +195,10 @@ static bool parse(struct jwitness *w, struct wit_copy *c)
 static void taken(struct journal *j, struct wit_peer *p)
 {
     if (!wit_may_take(j)) {
-        return; /* a coordinator was found meanwhile, or a candidate */
+        return; /* a coordinator or candidate has appeared meanwhile */
     }
     if (!wit_take(j, &p->head.copy)) {
-        p->bad = true; /* until its node writes there again */
+        p->bad = true; /* until that node writes its header again */
         (void)snprintf(j->wit.why, sizeof j->wit.why,
                        "the copy of the cluster state that node %u wrote to the witness disk is unusable",
                        (unsigned)j->wit.scan.node);
