@@ -12,16 +12,16 @@
 /* ---- the LUNs below a block device ---- */
 
 #define LUNS_MAX  32
-#define LUN_SIZE  64 /* 128 bits, and what kind of name it is */
-#define DEPTH_MAX 8  /* a partition of a volume of a mirror of paths … */
+#define LUN_SIZE  64 /* fits a 128-bit name and its type prefix */
+#define DEPTH_MAX 8  /* nesting limit: partition on LVM on RAID on multipath */
 
 struct luns {
     char name[LUNS_MAX][LUN_SIZE];
     unsigned n;
-    bool any; /* names of all kinds, not only those that fence devices know */
+    bool any; /* accept all WWN types, not only NAA, which fence devices use */
 };
 
-/* The first line of a file of sysfs; "": there is none. */
+/* Reads the first line of a sysfs file. The result is "" if the file cannot be read. */
 static void read_line(const char *dir, const char *name, char out[256])
 {
     char path[PATH_MAX + 32];
@@ -35,13 +35,14 @@ static void read_line(const char *dir, const char *name, char out[256])
     out[strcspn(out, "\n")] = '\0';
 }
 
-/* One that a vendor has made up is not the only one of its kind in the world. */
+/* Only these types of ID are globally unique. An ID that a vendor made up is not. */
 static bool is_world_wide(const char *text)
 {
     return strncmp(text, "naa.", 4) == 0 || strncmp(text, "eui.", 4) == 0 || strncmp(text, "uuid.", 5) == 0;
 }
 
-/* "naa.600140…": what SCSI disks and their paths have; udev calls them wwn-0x600140…. */
+/* Reads a disk's WWN. SCSI disks and their paths have the form "naa.600140...", which udev calls
+ * wwn-0x600140... */
 static bool read_name(const char *dir, bool any, char name[LUN_SIZE])
 {
     char text[256];
@@ -61,7 +62,7 @@ static bool read_name(const char *dir, bool any, char name[LUN_SIZE])
     return true;
 }
 
-/* Two paths lead to one disk. */
+/* Skips a duplicate, because several paths can lead to one disk. Returns false if the list is full. */
 static bool add_lun(struct luns *l, const char *name)
 {
     for (unsigned i = 0; i < l->n; i++) {
@@ -78,7 +79,7 @@ static bool add_lun(struct luns *l, const char *name)
 
 static bool collect(const char *dir, unsigned depth, struct luns *l);
 
-/* What a device of the device mapper, or a mirror, lies on. False: not all of it has a name. */
+/* Collects the LUNs under a device-mapper or RAID device. Returns false if one of them has no WWN. */
 static bool collect_slaves(const char *dir, unsigned depth, struct luns *l, bool *any)
 {
     char path[PATH_MAX + 300];
@@ -114,7 +115,7 @@ static bool collect(const char *dir, unsigned depth, struct luns *l)
     }
     (void)snprintf(path, sizeof path, "%s/partition", dir);
     f = fopen(path, "re");
-    if (f != NULL) { /* its disk is the folder above */
+    if (f != NULL) { /* a partition: the parent directory is its disk */
         (void)fclose(f);
         (void)snprintf(path, sizeof path, "%s/..", dir);
         return realpath(path, whole) != NULL && collect(whole, depth + 1, l);
@@ -127,7 +128,7 @@ static int by_name(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* The names of all that these devices lie on. */
+/* Writes the sorted WWNs of all disks under these devices. */
 static bool name_all(const char *sys, const dev_t *dev, size_t n, struct luns *l, char *out, size_t size)
 {
     char path[PATH_MAX], real[PATH_MAX];
@@ -163,8 +164,8 @@ bool luns_below_all(const char *sys, const dev_t *dev, size_t n, char *out, size
     return name_all(sys, dev, n, &l, out, size);
 }
 
-/* Names of every kind that only one disk in the world has, such as "eui.…" of an NVMe one, each with its
- * kind. */
+/* Like luns_below(), but accepts every globally unique type of ID, such as NVMe's "eui.", and keeps the
+ * type prefix. */
 static bool luns_named(const char *sys, dev_t dev, char *out, size_t size)
 {
     struct luns l = {.any = true};
@@ -174,7 +175,7 @@ static bool luns_named(const char *sys, dev_t dev, char *out, size_t size)
 
 /* ---- disk identity ---- */
 
-/* It is made of others, as a mirror is, or what LVM and multipath give. */
+/* Whether the device is built from other block devices, as RAID, LVM and multipath devices are. */
 static bool has_parts(const char *dir)
 {
     char path[PATH_MAX + 32];
@@ -198,7 +199,7 @@ bool disk_id(const char *sys, dev_t dev, char out[DISK_ID_SIZE])
     read_line(path, "dm/uuid", uuid);
     multipath = strncmp(uuid, "mpath-", 6) == 0 || sscanf(uuid, "part%31[0-9]-mpath-", part) == 1;
     if ((!multipath && has_parts(path)) || !luns_named(sys, dev, names, sizeof names)) {
-        return false; /* or the host has made it of something, perhaps otherwise than another host */
+        return false; /* no WWN, or another host may assemble the device differently */
     }
     (void)snprintf(out, DISK_ID_SIZE, "%s%s%.31s", names, part[0] != '\0' ? " part " : "", part);
     return true;

@@ -1,8 +1,8 @@
 /*
- * disk_id.h - which disk a block device is, whatever it is called on a host (D1).
+ * disk_id.h - identifies the disk behind a block device, regardless of the device's name on a host (D1).
  *
- * Names lead to other disks on other hosts. What a storage system, or LVM, says of a disk is the same on each
- * host that reaches it.
+ * The same device name can lead to different disks on different hosts. An ID that comes from the storage
+ * system or from LVM is the same on every host that reaches the disk.
  */
 #ifndef CLUSTERD_AGENTS_DISK_ID_H
 #define CLUSTERD_AGENTS_DISK_ID_H
@@ -14,22 +14,24 @@
 #define DISK_ID_SIZE 1024
 
 /*
- * A LUN's world wide name, also behind multipath, with the number of a partition of it. sys: where sysfs is
- * mounted. False: it has none that is the same elsewhere, as with a loop device or a host's mirror.
+ * Writes the world wide name (WWN) of the device's LUN, also behind multipath, and the partition number if
+ * any. `sys` is the mount point of sysfs. Returns false if the device has no ID that is valid on other
+ * hosts, such as a loop device or a host's own software RAID.
  */
 bool disk_id(const char *sys, dev_t dev, char out[DISK_ID_SIZE]);
-/* Adds n names of `size` bytes each, sorted: hosts may have them in any order. False: there is no room. */
+/* Appends n names of `size` bytes each to `id`. Sorts the names first, because hosts may list them in any
+ * order. Returns false if they do not fit. */
 bool disk_id_add(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size);
 
 /* ---- the LUNs below a block device ---- */
 
 /*
- * The world wide names (hexadecimal digits) of the disks below a block device, in order, a blank between
- * them. sys: where sysfs is mounted. False, and out is empty: it is no block device, as with NFS; or not all
- * of its disks have such a name, or they are too many.
+ * Writes the world wide names (in hexadecimal) of the disks under a block device, sorted and separated by
+ * spaces. `sys` is the mount point of sysfs. Returns false with an empty `out` if `dev` is not a block
+ * device (as with NFS), if a disk has no world wide name, or if there are too many disks.
  */
 bool luns_below(const char *sys, dev_t dev, char *out, size_t size);
-/* … of all of these devices. */
+/* Like luns_below(), for the disks under n devices. */
 bool luns_below_all(const char *sys, const dev_t *dev, size_t n, char *out, size_t size);
 
 #endif

@@ -15,23 +15,23 @@
 
 #define DRBD_MAJOR    147
 #define ADDRESSES_MAX 32
-#define WORD_SIZE     136 /* the name of a resource has 127 characters */
+#define WORD_SIZE     136 /* a resource name has up to 127 characters */
 
-/* ---- what `drbdsetup show` prints: "resource r0 { … volume 0 { device minor 0; } }" ---- */
+/* ---- parser for `drbdsetup show`: "resource r0 { ... volume 0 { device minor 0; } }" ---- */
 
 struct reader {
     const char *at;
-    char word[WORD_SIZE]; /* "{", "}" and ";" are words, too */
+    char word[WORD_SIZE]; /* the current token; "{", "}" and ";" are tokens too */
 };
 
-/* False: there are no more, or one is too long. */
+/* Reads the next token. Returns false at the end of the text or if the token is too long. */
 static bool next(struct reader *r)
 {
     bool quoted;
     size_t len;
 
     r->at += strspn(r->at, " \t\n");
-    while (*r->at == '#') { /* "# bytes/second" */
+    while (*r->at == '#') { /* skip comments such as "# bytes/second" */
         r->at += strcspn(r->at, "\n");
         r->at += strspn(r->at, " \t\n");
     }
@@ -59,11 +59,11 @@ static bool is(const struct reader *r, const char *word)
 
 struct resource {
     char name[WORD_SIZE], volume[WORD_SIZE], address[ADDRESSES_MAX][WORD_SIZE];
-    unsigned n, depth, volume_depth; /* of braces; 0: outside of any volume */
+    unsigned n, depth, volume_depth; /* brace nesting; volume_depth is 0 outside a volume */
     bool found, here, fenced;
 };
 
-/* Each connection names both ends, so one may come twice. */
+/* Skips duplicates, because each connection lists the addresses of both ends. */
 static bool add_address(struct resource *x, const char *address)
 {
     for (unsigned i = 0; i < x->n; i++) {
@@ -78,7 +78,8 @@ static bool add_address(struct resource *x, const char *address)
     return true;
 }
 
-/* DRBD 8.4 has the fence policy at each volume, DRBD 9 at each connection. False: it ends in the midst. */
+/* Handles one token inside a resource. DRBD 8.4 has a fencing policy per volume, DRBD 9 per connection.
+ * Returns false if an address is missing or there are too many. */
 static bool read_word(struct resource *x, struct reader *r, unsigned minor)
 {
     if (is(r, "{")) {
@@ -109,7 +110,7 @@ static bool name_it(struct resource *x, char id[DISK_ID_SIZE])
 {
     (void)snprintf(id, DISK_ID_SIZE, "DRBD %s/%s", x->name, x->volume);
     return disk_id_add(id, x->address, x->n, sizeof x->address[0]) &&
-           x->n > 1; /* without a peer it is this host's alone */
+           x->n > 1; /* without a peer, the disk is local to this host */
 }
 
 bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fenced)
@@ -138,7 +139,7 @@ bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fe
 
 /* ---- this host's copy ---- */
 
-/* "UpToDate/UpToDate": its own state, and its peers'. */
+/* Fails unless the local copy is up to date. drbdsetup prints "LOCAL/PEER", e.g. "UpToDate/UpToDate". */
 static int check_state(unsigned minor, struct err *e)
 {
     char number[16];
@@ -166,7 +167,7 @@ static int check_state(unsigned minor, struct err *e)
 bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
 {
     const char *const args[] = {"drbdsetup", "show", NULL};
-    CLEANUP(buf_fini) struct buf show = BUF_INIT; /* it has secrets, and is not for the log */
+    CLEANUP(buf_fini) struct buf show = BUF_INIT; /* contains secrets: never log it */
     bool fenced = false;
 
     id[0] = '\0';
@@ -189,7 +190,7 @@ bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
     return true;
 }
 
-/* ---- the copy that is written to ---- */
+/* ---- primary and secondary roles ---- */
 
 int drbd_set_role(unsigned minor, const char *role)
 {

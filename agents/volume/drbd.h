@@ -1,7 +1,7 @@
 /*
- * drbd.h - DRBD's disks: each of two hosts, or more, has a copy of its own (D6).
+ * drbd.h - DRBD disks, of which two or more hosts each hold their own copy (D6).
  *
- * A copy that is behind the other's has the same name and the same size, and can be read like any disk.
+ * An outdated copy has the same name and size as a current one, and can be read like any other disk.
  */
 #ifndef CLUSTERD_AGENTS_DRBD_H
 #define CLUSTERD_AGENTS_DRBD_H
@@ -13,15 +13,17 @@
 #include "volume/disk_id.h"
 
 /*
- * Finds the device with this minor number in what `drbdsetup show` has printed, of DRBD 8.4 or 9. id: its
- * resource, its volume there, and the addresses between which it is copied: the same on all its hosts.
- * fenced: a copy that is cut off counts as old until it has seen the others' again. False: it is not there.
+ * Finds the device with this minor number in the output of `drbdsetup show` (DRBD 8.4 or 9). Returns false
+ * if the device is not listed. `id` receives the resource name, the volume number and the replication
+ * addresses, which are the same on all hosts. `fenced` is set if DRBD fencing is configured, so that a
+ * disconnected copy counts as outdated until it reconnects.
  */
 bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fenced);
 
 /*
- * Whether this is DRBD's device. If so, id names it on all its hosts, or is "", and rc is RC_OK; RC_REFUSED:
- * no VM may start on this host's copy, and e says why; or RC_FAILED, with DRBD's own word.
+ * Returns whether `dev` is a DRBD device. If so, `id` receives an ID that is the same on all hosts, or "".
+ * *rc is then RC_OK, RC_REFUSED if no VM may start on this host's copy, or RC_FAILED if drbdsetup failed.
+ * `e` has the reason.
  */
 bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e);
 
@@ -32,9 +34,9 @@ bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e);
 int drbd_set_role(unsigned minor, const char *role);
 
 /*
- * Opens a disk, DRBD's or not. DRBD 8.4 lets nobody read a copy that is not written to, so that this host may
- * write to it (raised) until drbd_lower(), after the descriptor is closed. A file descriptor, or -1 with
- * errno.
+ * Opens any disk. DRBD 8.4 does not allow reading a secondary device, so this function promotes such a
+ * device to primary and sets *raised. Call drbd_lower() after closing the descriptor to demote the device
+ * again. Returns a file descriptor, or -1 with errno set.
  */
 int drbd_open(const char *path, int flags, bool *raised);
 void drbd_lower(const char *path, bool raised);

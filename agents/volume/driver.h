@@ -14,13 +14,15 @@
 /* The volume that the agent acts on. */
 struct volume {
     const char *name, *source;
-    /* common/ocf_agents.h. Kept here, because running these agents clears the parameters of this one. */
+    /* The OCF agents that mount the volume (common/ocf_agents.h). Saved here, because running these agents
+     * clears SharedVolume's own parameters. */
     const char *agents;
-    const char *location; /* of a volume that is not mounted: its source, or else the parameter `path` */
-    char path[PATH_MAX];  /* where it is mounted */
+    const char *location; /* for a type without a mount: the source, or else the parameter `path` */
+    char path[PATH_MAX];  /* the mount point */
     char node[256];
     char stamp[PATH_MAX + 300]; /* this node's stamp file */
-    /* VMs on block devices keep lock files open on a directory volume. These tell them to begin and end. */
+    /* VMs on block devices keep lock files open on a directory volume. These callbacks make the VMs open
+     * and close those files. */
     void (*join_locks)(const char *name, const char *stamp);
     void (*leave_locks)(const char *name);
 };
@@ -29,17 +31,19 @@ typedef int volume_operation(const struct volume *v);
 
 struct volume_driver {
     const char *type;
-    bool remote;       /* the source names a server, and the volume has no path */
-    bool needs_source; /* also for monitor and stop */
+    bool remote;       /* the source is a server address, and the volume has no path */
+    bool needs_source; /* monitor and stop also need the source */
     /* What happens to a start, monitor or stop that is still running at the deadline. */
     enum bounded_late late;
 
-    /* These may hang with the storage, so they run in a child; all but validate hold the volume's lock. */
+    /* These operations can hang on failed storage, so they run in a child process. All except `validate`
+     * hold the volume's lock. */
     volume_operation *start, *monitor, *stop, *validate, *mount;
 
-    /* These are optional. They run in the agent itself, without the lock, and must not touch the storage. */
-    volume_operation *before_monitor; /* any result but OCF_SUCCESS is the monitor's result */
-    volume_operation *detach;         /* all that stop does, for a driver without `stop` */
+    /* Optional operations. They run in the agent's own process without the lock, and must not touch the
+     * storage. */
+    volume_operation *before_monitor; /* a result other than OCF_SUCCESS becomes the monitor's result */
+    volume_operation *detach;         /* implements the stop action for a driver without `stop` */
 };
 
 extern const struct volume_driver directory_driver, device_driver, network_driver, exclusive_driver;
@@ -57,22 +61,23 @@ int filesystem_lock_try(const struct volume *v);
 
 /* ---- volume_verify.c ---- */
 
-/* These recognise a volume's storage (D9). They read the agent's parameters, and do nothing without
- * `cluster_id`. root: where the storage is. */
+/* These functions verify the identity of a volume's storage (D9). They read the agent's parameters, and do
+ * nothing without `cluster_id`. `root` is the storage's top directory. */
 
 /* Fails, and prints `different: yes`, if the storage is a copy or belongs to another cluster. */
 int verify_storage(const char *root);
-/* The same for storage without files, which reports this id. */
+/* Like verify_storage(), for storage without a file system, which is identified by `id`. */
 int verify_storage_id(const char *id);
-/* The volume is about to be bound at the root. */
+/* Call before bind-mounting the volume at `root`. */
 int verify_starting(const char *root);
-/* A start has succeeded. bound: the root is a bind mount that the start has made or checked. */
+/* Call after a successful start. `bound` means that `root` is a bind mount that the start created or
+ * checked. */
 void verify_started(const char *root, bool bound);
-/* Tells the daemon that the volume supports the action `verify`. */
+/* Reports to the daemon that the volume supports the action `verify`. */
 void verify_advertise(void);
-/* The volume is about to be unmounted. */
+/* Call before unmounting the volume. */
 void verify_stopping(const char *root);
-/* The action `verify`. */
+/* Implements the action `verify`. */
 int verify_nonce(const char *root);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * driver_device.c - a volume of type device: block devices below one path on all nodes, or an LVM group
- * there.
+ * driver_device.c - the volume type `device`: an LVM volume group, or a directory of block devices that
+ * has the same path on all nodes.
  *
- * Nothing is mounted, and nothing is written: what lies on the devices is the VMs'.
+ * The driver mounts nothing and writes nothing, because the devices' contents belong to the VMs.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -40,8 +40,8 @@ static struct {
     dev_t dev[DEVICES_MAX];
     unsigned n, answer;
     uint64_t size_bytes;
-    char silent[PATH_MAX]; /* the last one that does not answer … */
-    int why;               /* … and its errno */
+    char silent[PATH_MAX]; /* the last device that did not respond */
+    int why;               /* errno for that device */
 } v;
 
 static int fail(const char *why)
@@ -51,7 +51,8 @@ static int fail(const char *why)
                     why);
 }
 
-/* DRBD 8.4 lets nobody open the copy that is not written to: the other host's is. */
+/* Call after a failed open(). Returns whether the device is a DRBD 8.4 secondary, which cannot be opened,
+ * and reads its size from sysfs. */
 static bool is_copy(dev_t dev, uint64_t *size)
 {
     char path[64];
@@ -70,7 +71,7 @@ static bool is_copy(dev_t dev, uint64_t *size)
     return sectors > 0;
 }
 
-/* Past the page cache: the disk itself answers. */
+/* Whether the disk responds to a read. The descriptor must bypass the page cache (O_DIRECT). */
 static bool answers(int fd)
 {
     void *block = NULL;
@@ -80,7 +81,7 @@ static bool answers(int fd)
     return good;
 }
 
-/* Several names may lead to one. */
+/* Whether the device is not yet counted and still fits in the list. Several names can lead to one device. */
 static bool is_new(dev_t dev)
 {
     for (unsigned i = 0; i < v.n; i++) {
@@ -91,8 +92,8 @@ static bool is_new(dev_t dev)
     return v.n < DEVICES_MAX;
 }
 
-/* flags: O_EXCL leaves out what the host itself has mounted or made something else of: its own disks are in
- * /dev/disk as well. */
+/* Counts a block device and checks that it responds. With O_EXCL in `flags`, skips devices that the host
+ * itself has mounted or uses otherwise, because /dev/disk also lists the host's own disks. */
 static void look_at(const char *path, int flags)
 {
     struct stat st;
@@ -116,7 +117,8 @@ static void look_at(const char *path, int flags)
     }
 }
 
-/* Which disks fence devices would have to cut off so that nothing of this host reaches the volume (D7). */
+/* Fails if no device responded. Otherwise prints the sizes, and the LUNs that a fence device must block to
+ * keep this host from the volume (D7). */
 static int say(uint64_t size_bytes, uint64_t free_bytes)
 {
     char luns[240], why[PATH_MAX + 100];
@@ -138,7 +140,8 @@ static bool is_drbd(const char *source)
     return strncmp(source, "/dev/drbd/", 10) == 0;
 }
 
-/* What libvirt's hook looks for: it prepares the disks of these groups for their VMs (qemu.d/clusterd). */
+/* Creates the marker file that makes libvirt's hook (qemu.d/clusterd) activate this group's disks for a
+ * VM. */
 static void note_group(const char *group)
 {
     char path[PATH_MAX];
@@ -158,7 +161,7 @@ static void note_group(const char *group)
     }
 }
 
-/* From now on the group is none of the cluster's. */
+/* Removes the group's marker file, because the cluster no longer manages the group. */
 static int detach(const struct volume *volume)
 {
     const char *group = is_drbd(volume->location) ? "drbd" : lvm_group_name(volume->location);
@@ -166,7 +169,7 @@ static int detach(const struct volume *volume)
 
     if (group != NULL && snprintf(path, sizeof path, GROUPS "/%s", group) < (int)sizeof path) {
         (void)unlink(path);
-        (void)rmdir(GROUPS); /* without any, libvirt's hook has nothing to do */
+        (void)rmdir(GROUPS); /* without this directory, libvirt's hook does nothing */
     }
     return OCF_SUCCESS;
 }
@@ -184,7 +187,7 @@ static int look_at_group(const struct lvm_group *g)
         look_at(disk, 0);
     }
     if (v.answer < v.n) {
-        v.answer = 0; /* a volume may lie on each of them */
+        v.answer = 0; /* all must respond: a logical volume can be on any of them */
     }
     if (g->by_itself) {
         ocf_say("note: volume '%s': LVM group '%s' is activated on every host at boot, but only the cluster "
@@ -195,7 +198,8 @@ static int look_at_group(const struct lvm_group *g)
     return say(g->size_bytes, g->free_bytes);
 }
 
-/* False, with errno: it cannot be read. deep: DRBD's are at by-res/RESOURCE/VOLUME. */
+/* Checks every device in a directory. `deep` includes subdirectories, for DRBD's by-res/RESOURCE/VOLUME.
+ * Returns false with errno set if the directory cannot be read. */
 static bool look_below(const char *folder, bool deep)
 {
     struct dirent **entry = NULL;
@@ -216,13 +220,13 @@ static bool look_below(const char *folder, bool deep)
     return n >= 0;
 }
 
-/* lvm: why it is none of its groups; "": it cannot be one. */
+/* `lvm` is LVM's reason why the source is not a volume group, or "" if the path cannot name a group. */
 static int look_at_folder(const char *lvm)
 {
     char why[PATH_MAX + 600];
     bool read = true;
 
-    /* Who looks at the same moment has the devices for itself, too. */
+    /* Retry, because a concurrent check also opens the devices exclusively. */
     for (int i = 0; i < TRIES && read && v.n == 0; i++) {
         ocf_sleep_ms(i > 0 ? PAUSE_MS : 0);
         read = look_below(v.source, is_drbd(v.source));

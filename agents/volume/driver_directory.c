@@ -15,7 +15,7 @@
 
 #define LET_GO_MS 500
 
-/* Whether what is mounted at the path is the source. */
+/* Sets *same to whether the directory mounted at the volume's path is the source. */
 static int look_at_both(const struct volume *v, bool *same)
 {
     struct stat a, b;
@@ -38,8 +38,8 @@ static int fail_other(const struct volume *v)
                     v->name, v->node, v->source, v->path);
 }
 
-/* Who is to end, for a mount that is in use is never taken away lazily: what still writes would go on unseen
- * (S8). `what`: is mounted there. */
+/* Fails with a message that names the processes using the mount. A busy mount is never unmounted lazily,
+ * because its writers would continue unnoticed (S8). `what` precedes the path in the message. */
 static int fail_in_use(const struct volume *v, const char *what)
 {
     char who[1024];
@@ -52,8 +52,8 @@ static int fail_in_use(const struct volume *v, const char *what)
 }
 
 /*
- * A mount point whose storage is not mounted (yet) is a writable folder too. Only the storage has the folder
- * that the volume's first start has made there.
+ * Checks that the source is the volume's storage. A mount point is a writable directory even while its
+ * storage is not mounted, but only the storage has the .clusterd directory from the volume's first start.
  */
 static int check_known(const struct volume *v)
 {
@@ -76,8 +76,9 @@ static int check_known(const struct volume *v)
 }
 
 /*
- * True, with errno: this host may not write there, or cannot. Only a real write tells: an NFS client that was
- * refused once says so for minutes after the server has changed its mind. A full volume is not meant.
+ * Returns true, with errno set, if this host cannot write to the source. A full volume does not count.
+ * Only a real write is reliable, because an NFS client caches a refusal for minutes after the server
+ * allows access.
  */
 static bool is_refused(const struct volume *v)
 {
@@ -109,7 +110,7 @@ static int check_source(const struct volume *v)
     return is_refused(v) ? filesystem_fail(v, OCF_ERR_PERM, "write to", v->source) : check_known(v);
 }
 
-/* The same, once it is mounted: the storage may come later than this host. */
+/* Mounts the source if necessary, then calls check_source(). The storage may come up later than this host. */
 static int find_source(const struct volume *v)
 {
     struct err e = ERR_INIT;
@@ -137,7 +138,8 @@ static int bind_source(const struct volume *v)
                : OCF_SUCCESS;
 }
 
-/* As umount2(). VMs' locks on block devices (disk_keeper.h) do not keep it. */
+/* Like umount2(). If the mount is busy, makes VMs close their block device lock files (disk_keeper.h) and
+ * retries. */
 static int unmount(const struct volume *v)
 {
     long until = ocf_now_ms() + LET_GO_MS;
@@ -152,7 +154,8 @@ static int unmount(const struct volume *v)
     return rc;
 }
 
-/* Its client has crashed (GlusterFS) or its server forgot it (NFS): nothing but mounting anew helps. */
+/* Whether the mount only works again after a remount: GlusterFS's client crashed, or the NFS handle is
+ * stale. */
 static bool is_dead(const struct volume *v)
 {
     struct stat st;
@@ -161,8 +164,8 @@ static bool is_dead(const struct volume *v)
 }
 
 /*
- * What is mounted at the path stays if it is the source. Else it goes if it is dead, or an earlier start's
- * (it has this node's stamp): the source was mounted anew since.
+ * Keeps the existing mount if it is the source. Otherwise unmounts it if it is dead, or if it has this
+ * node's stamp file, which means that the source was remounted after an earlier start.
  */
 static int keep_or_unmount(const struct volume *v, int *mounted)
 {
@@ -183,7 +186,7 @@ static int keep_or_unmount(const struct volume *v, int *mounted)
         bool busy = errno == EBUSY;
 
         if (busy && dead) {
-            ocf_say("dead: yes"); /* D8: nothing of those who use it reaches the storage any more */
+            ocf_say("dead: yes"); /* D8: the mount's users can no longer reach the storage */
         }
         return busy ? fail_in_use(v, "the storage was remounted, but the old mount at ")
                     : filesystem_fail(v, OCF_ERR_GENERIC, "unmount", v->path);
@@ -192,7 +195,7 @@ static int keep_or_unmount(const struct volume *v, int *mounted)
     return *mounted == 0 ? OCF_SUCCESS : fail_other(v);
 }
 
-/* It is mounted and works: VMs on block devices have locks there. */
+/* Checks the mounted volume, then lets VMs on block devices take their lock files on it. */
 static int check_and_join(const struct volume *v)
 {
     int rc = filesystem_check(v);
@@ -218,7 +221,7 @@ static int start(const struct volume *v)
     if (rc == OCF_SUCCESS) {
         rc = check_and_join(v);
         if (rc != OCF_SUCCESS && !mounted) {
-            (void)umount2(v->path, UMOUNT_NOFOLLOW); /* a failed start leaves nothing */
+            (void)umount2(v->path, UMOUNT_NOFOLLOW); /* a failed start leaves no mount */
         }
     }
     if (rc == OCF_SUCCESS) {

@@ -1,7 +1,9 @@
 /*
- * driver_exclusive.c - a file system that one node mounts at a time (D5), by the field's own OCF agents:
- * started in the order given, stopped in reverse. Its device proves that nothing of it is left: while anybody
- * on this host has it mounted, or made something of it, the kernel lets nobody have it for himself.
+ * driver_exclusive.c - the volume type `exclusive`: a file system that one node mounts at a time (D5).
+ *
+ * Standard OCF agents mount the volume. They start in the configured order and stop in reverse order.
+ * Opening the device with O_EXCL confirms that the volume is released: the kernel refuses that while the
+ * device is mounted or otherwise in use on this host.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -29,12 +31,12 @@
 #define PREFIX      "OCF_RESKEY_"
 #define FILESYSTEM  "ocf:heartbeat:Filesystem"
 #define WORDS_MAX   128
-#define RELEASE_MS  3000 /* udev looks at a device that was let go */
+#define RELEASE_MS  3000 /* udev briefly opens a device that was just released */
 #define RELEASE_TRY 10
-#define NO_SUCH     127 /* program.c: this host has no such agent */
+#define NO_SUCH     127 /* exit code from program.c: the agent is not installed */
 #define TIMED_OUT   124 /* from timeout(1) */
 
-/* One agent of the chain, and its parameters. */
+/* One OCF agent in the volume's chain. Its parameters are links.text[from] up to, but excluding, [to]. */
 struct link {
     const char *name; /* "ocf:heartbeat:Filesystem" */
     unsigned from, to;
@@ -46,7 +48,8 @@ struct links {
     unsigned words, n;
 };
 
-/* What the cluster has checked when the volume was added (ocf_agents_check). */
+/* Parses the volume's list of OCF agents. The cluster already ran ocf_agents_check() when the volume was
+ * added. */
 static int read_links(const struct volume *v, struct links *l)
 {
     const char *at = v->agents;
@@ -128,7 +131,7 @@ static void environment_put(struct environment *env, const char *fmt, ...)
     env->v[i] = entry;
 }
 
-/* This process's environment, with the agent's parameters in place of SharedVolume's own. */
+/* Copies this process's environment, replacing SharedVolume's parameters with those of the agent `one`. */
 static void environment_fill(struct environment *env, const struct volume *v, const struct links *l,
                              const struct link *one)
 {
@@ -148,7 +151,8 @@ static void environment_fill(struct environment *env, const struct volume *v, co
     }
 }
 
-/* Returns the agent's OCF code, or -1 if it was killed. limit_ms: 0, or the time until it is terminated. */
+/* Runs one action of an OCF agent, and terminates it after limit_ms unless that is 0. Returns the agent's
+ * OCF code, or -1 if it was killed. */
 static int run(const struct volume *v, const struct links *l, const struct link *one, const char *action,
                long limit_ms, struct err *e)
 {
@@ -183,7 +187,8 @@ static int fail(const struct volume *v, const struct link *one, const char *acti
                     action, one->name, code, why);
 }
 
-/* Nobody on this host has the device mounted, or anything made of it. */
+/* Whether the device is neither mounted nor otherwise in use on this host. Waits up to RELEASE_MS for
+ * that. */
 static bool is_free(const struct volume *v)
 {
     long until = ocf_now_ms() + RELEASE_MS;
@@ -196,7 +201,7 @@ static bool is_free(const struct volume *v)
     if (fd >= 0) {
         (void)close(fd);
     }
-    return fd >= 0 || errno == ENOENT || errno == ENXIO || errno == ENODEV; /* this host has no such disk */
+    return fd >= 0 || errno == ENOENT || errno == ENXIO || errno == ENODEV; /* or the device is missing */
 }
 
 static int say_in_use(const struct volume *v)
@@ -207,7 +212,8 @@ static int say_in_use(const struct volume *v)
                     v->name, v->node, v->source, v->source);
 }
 
-/* A monitor changes nothing, so it can be terminated. An agent that is too slow counts as running. */
+/* Runs an agent's monitor action with a deadline, which is safe because a monitor changes nothing. An
+ * agent that is too slow counts as running. */
 static int monitor_until(const struct volume *v, const struct links *l, const struct link *one, long until,
                          struct err *e)
 {
@@ -221,7 +227,8 @@ static int monitor_until(const struct volume *v, const struct links *l, const st
     return OCF_SUCCESS;
 }
 
-/* OCF_NOT_RUNNING only if nothing of the volume is left on this host. until: 0 waits for every agent. */
+/* Monitors all agents. Returns OCF_NOT_RUNNING only if the volume is completely released on this host. If
+ * `until` is 0, the agents have no deadline. */
 static int monitor_links(const struct volume *v, const struct links *l, long until)
 {
     unsigned running = 0;
@@ -233,7 +240,8 @@ static int monitor_links(const struct volume *v, const struct links *l, long unt
                               : run(v, l, &l->link[i], "monitor", 0, &e);
 
         running += code == OCF_SUCCESS;
-        /* Without what it needs nothing of it runs, as Pacemaker has it: the device proves that below. */
+        /* As in Pacemaker, an agent that is not installed counts as stopped. is_free() confirms that
+         * below. */
         if (code != OCF_SUCCESS && code != OCF_NOT_RUNNING && code != OCF_ERR_INSTALLED && code != NO_SUCH) {
             rc = fail(v, &l->link[i], "monitor", code, &e);
         }
@@ -254,8 +262,9 @@ static int monitor_links(const struct volume *v, const struct links *l, long unt
 }
 
 /*
- * D13: what the Filesystem agent would do with these parameters, without its 0.1 s of overhead. Other
- * parameters and file system types may need fsck. The agent runs after any failure, and reports it.
+ * Mounts the volume as the Filesystem agent would, without that agent's 0.1 s of overhead (D13). Returns
+ * false for other parameters and file system types, which may need fsck, and after any failure. The caller
+ * then runs the agent, which reports the error.
  */
 static bool mounts_directly(const struct volume *v, const struct links *l, const struct link *one)
 {
@@ -284,7 +293,7 @@ static bool mounts_directly(const struct volume *v, const struct links *l, const
                        NULL) == RC_OK;
 }
 
-/* awaited: paused VMs wait for the volume, and their arrival has checked this host. */
+/* `awaited` means that paused VMs wait for the volume; their migration has already checked this host. */
 static int start_agents(const struct volume *v, bool awaited)
 {
     struct links l;
@@ -311,8 +320,8 @@ static int start_agents(const struct volume *v, bool awaited)
     return rc;
 }
 
-/* Each in turn, until one fails that has left it mounted. The first that has failed is told: what is below it
- * may still hold the disk. */
+/* Stops the agents in reverse order. After a failure, continues only if the volume is unmounted. Reports
+ * the first agent that failed, because a lower layer may still hold the disk. */
 static int stop_links(const struct volume *v, const struct links *l, const struct link **failed,
                       struct err *e)
 {
@@ -332,8 +341,9 @@ static int stop_links(const struct volume *v, const struct links *l, const struc
 }
 
 /*
- * D13: VMs are paused while their volume moves. The Filesystem agent's stop and monitor actions take 0.2 s,
- * and umount takes 10 ms. The agent is still needed to kill processes, and to remove further mounts.
+ * Tries a plain umount, because VMs are paused while their volume moves (D13). umount takes 10 ms, while
+ * the Filesystem agent's stop and monitor actions take 0.2 s. If this returns false, the agent must run to
+ * kill processes or remove further mounts.
  */
 static bool unmounts_directly(const struct volume *v, const struct link *last)
 {
@@ -359,10 +369,10 @@ static int stop_agents(const struct volume *v)
         l.n--;
     }
     code = stop_links(v, &l, &failed, &e);
-    if (failed != NULL) { /* one that lacks a program on this host has started nothing, and cannot stop it */
+    if (failed != NULL) { /* stop also fails if the agent lacks a program and so started nothing */
         return mounts_at(v->path) == 0 && is_free(v) ? OCF_SUCCESS : fail(v, failed, "stop", code, &e);
     }
-    rc = monitor_links(v, &l, 0); /* their word is not enough: the next node mounts it at once */
+    rc = monitor_links(v, &l, 0); /* verify the stop: the next node mounts the volume immediately */
     return rc == OCF_NOT_RUNNING ? OCF_SUCCESS
            : rc == OCF_SUCCESS
                ? ocf_fail(
@@ -372,10 +382,10 @@ static int stop_agents(const struct volume *v)
                : rc;
 }
 
-/* What a failed start leaves is stopped before another node begins. */
+/* Does not clean up after a failure: the cluster stops the volume here before another node starts it. */
 static int start(const struct volume *v)
 {
-    bool awaited = placeholders_remove(v->path); /* D13: the mount would hide them */
+    bool awaited = placeholders_remove(v->path); /* D13: the mount would hide the files */
     int rc = start_agents(v, awaited);
 
     rc = rc == OCF_SUCCESS ? verify_storage(v->path) : rc;
@@ -388,14 +398,15 @@ static int start(const struct volume *v)
 
 static int monitor(const struct volume *v)
 {
-    /* A write shows that a mounted volume works. D5: only the agents can confirm that it is released. */
+    /* If the volume is mounted, the write test suffices, so the agents get a deadline. Otherwise wait for
+     * them, because only they can confirm that the volume is released (D5). */
     long until = mounts_at(v->path) == 1 ? ocf_now_ms() + ocf_left_ms() / 2 : 0;
     struct links l;
     int rc = read_links(v, &l);
 
     rc = rc == OCF_SUCCESS ? monitor_links(v, &l, until) : rc;
     if (rc == OCF_NOT_RUNNING) {
-        (void)placeholders_remove(v->path); /* D13: a crash may have left some */
+        (void)placeholders_remove(v->path); /* D13: a crash may have left placeholders */
     }
     return rc == OCF_SUCCESS ? filesystem_check(v) : rc;
 }
@@ -409,7 +420,8 @@ static int stop(const struct volume *v)
 const struct volume_driver exclusive_driver = {
     .type = "exclusive",
     .needs_source = true,
-    /* C3: killing an OCF agent leaves an unknown state. It continues, and the volume's lock shows that. */
+    /* Killing an OCF agent would leave an unknown state (C3). The agent continues, and holds the volume's
+     * lock until it exits. */
     .late = BOUNDED_LEAVE,
     .start = start,
     .monitor = monitor,

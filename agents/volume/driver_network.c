@@ -1,7 +1,7 @@
 /*
- * driver_network.c - a volume of type network: disks at a server, which QEMU opens itself.
+ * driver_network.c - the volume type `network`: disks on a storage server, which QEMU opens itself.
  *
- * Nothing is mounted, and no disk is opened: whether the server answers this host is all that is asked.
+ * The driver mounts nothing and opens no disk. It only checks that the server responds to this host.
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@
 
 #define LOOK_MS 5000
 
-/* One of Ceph's monitors is enough. */
+/* Returns true if at least one Ceph monitor responds. Otherwise `why` has the reason. */
 static bool any_monitor(long ms, char why[256])
 {
     char list[2048], host[256], port[8];
@@ -43,7 +43,8 @@ static bool any_monitor(long ms, char why[256])
     return false;
 }
 
-/* D9: without an fsid the file names only monitors, and those may differ between hosts. */
+/* Verifies the Ceph cluster's fsid (D9). Without an fsid the check is skipped, because the monitors in
+ * ceph.conf may differ between hosts. */
 static int verify_ceph(void)
 {
     char fsid[40], id[NAME_SIZE];
@@ -78,15 +79,15 @@ static int monitor(const struct volume *v)
                            v->name, v->node, v->location, why);
 }
 
-/* Whether this host's libvirt has the secret of that UUID ("": none is needed). Its value is not asked for.
- */
+/* Checks that this host's libvirt has the secret with this UUID ("": none is needed). Does not read its
+ * value. */
 static int check_secret(const struct volume *v, const char *uuid)
 {
     const char *const args[] = {"virsh", "--connect", "qemu:///system", "secret-dumpxml", uuid, NULL};
     struct err e = ERR_INIT;
 
     if (*uuid == '\0' || program_run(args, &e) != RC_FAILED) {
-        return OCF_SUCCESS; /* without virsh the first start of a VM tells */
+        return OCF_SUCCESS; /* if virsh is missing, the first VM start reveals a missing secret */
     }
     return ocf_fail(OCF_ERR_INSTALLED,
                     "volume '%s' on %s: cannot find libvirt secret %s on this host (%s); create it with "

@@ -1,4 +1,4 @@
-/* filesystem.c - checks of a mounted volume: whether it can be written, and whether its image locks hold. */
+/* filesystem.c - checks that a mounted volume is writable, and that image locks work on it. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -40,8 +40,8 @@ int filesystem_fail_mountinfo(const struct volume *v)
 }
 
 /*
- * Over what stands there, so that a full volume has room for it: VMs whose images have all their blocks run
- * on such a one. Returns 0 or errno.
+ * Overwrites the stamp file in place, so that the write also succeeds on a full volume. VMs with fully
+ * allocated images keep running on such a volume. Returns 0 or errno.
  */
 static int write_in_place(const struct volume *v, const char *text, size_t len)
 {
@@ -53,14 +53,14 @@ static int write_in_place(const struct volume *v, const char *text, size_t len)
     } else if (n < 0 || ftruncate(fd, (off_t)len) < 0 || fsync(fd) < 0) {
         why = errno;
     }
-    if (fd >= 0 && close(fd) < 0 && why == 0) { /* NFS may say it as late as here */
+    if (fd >= 0 && close(fd) < 0 && why == 0) { /* NFS may report a write error only on close */
         why = errno;
     }
     return why;
 }
 
-/* Writes this node's stamp durably and reads it again: "mounted" says little, "written" says that it works.
- */
+/* Writes this node's stamp file durably and reads it back, because being mounted does not mean that a
+ * volume works. */
 static int write_stamp(const struct volume *v)
 {
     char folder[PATH_MAX + 16], text[400];
@@ -78,7 +78,7 @@ static int write_stamp(const struct volume *v)
         ocf_say("note: volume '%s' is full: its VMs will pause at the next write that needs more space; free "
                 "some space",
                 v->name);
-        return OCF_SUCCESS; /* the storage has answered, and what lies there can be used */
+        return OCF_SUCCESS; /* the storage responded, and its existing files are usable */
     } else if (why != 0) {
         rc = err_set(&e, RC_IO, "cannot write '%s': %s", v->stamp, strerror(why));
     } else {
@@ -107,7 +107,7 @@ static int say_space(const struct volume *v)
     return OCF_SUCCESS;
 }
 
-/* Which disks fence devices would have to cut off so that nothing of this host reaches the volume (D7). */
+/* Prints the LUNs that a fence device must block to keep this host from the volume (D7). */
 static void say_disks(const struct volume *v)
 {
     char luns[240];
@@ -135,11 +135,11 @@ int filesystem_check(const struct volume *v)
 /* ---- image locks ---- */
 
 /*
- * Do QEMU's image locks hold between two nodes of a volume?
+ * Opens the file used to test whether QEMU's image locks work between two nodes.
  *
- * C5: live migration without a pause needs image locks that are proven to hold between its two nodes. One
- * node holds the lock of a file on the volume (lock-hold), the other is refused (lock-try); released, the
- * other gets it; both ways. Which file, and for how long, the agent's parameters say.
+ * Live migration without arriving paused needs verified image locks (C5). One node holds the file's lock
+ * (lock-hold), and the other must be refused (lock-try). After the release, the other node must get the
+ * lock. The test runs in both directions. The agent's parameters give the file name and the duration.
  */
 
 static int open_proof(const struct volume *v, int *fd)
@@ -151,7 +151,7 @@ static int open_proof(const struct volume *v, int *fd)
         return filesystem_fail(v, OCF_ERR_GENERIC, "access", v->path);
     }
     if (fs.f_type == FUSE_SUPER_MAGIC) {
-        /* GlusterFS is one: when its bricks restart, all locks are gone, and nobody is told. */
+        /* For example, GlusterFS silently loses all locks when its bricks restart. */
         return ocf_fail(OCF_ERR_GENERIC,
                         "volume '%s' on %s: the cluster cannot rely on QEMU's image locks, because this is a "
                         "FUSE file system, which can lose locks silently (C5)",
@@ -162,8 +162,7 @@ static int open_proof(const struct volume *v, int *fd)
     return *fd < 0 ? filesystem_fail(v, OCF_ERR_GENERIC, "open", path) : OCF_SUCCESS;
 }
 
-/* Until standard input closes, if it is a pipe or socket whose other end is somebody's, or the time is over,
- * or a SIGTERM. */
+/* Waits until `ms` have passed, SIGTERM arrives, or standard input is closed (if it is a pipe or socket). */
 static void hold(long ms)
 {
     long until = ocf_now_ms() + ms;
@@ -190,7 +189,7 @@ int filesystem_lock_hold(const struct volume *v)
         return rc;
     }
     while ((got = imagelock_take(fd)) == 0 && ocf_now_ms() < until) {
-        (void)poll(NULL, 0, 5); /* another node that tries has it for a moment at a time */
+        (void)poll(NULL, 0, 5); /* another node's lock-try may hold the lock briefly */
     }
     if (got < 0) {
         return filesystem_fail(v, OCF_ERR_GENERIC, "lock the test file in", v->path);
@@ -229,6 +228,6 @@ int filesystem_lock_try(const struct volume *v)
         }
         (void)poll(NULL, 0, 20);
     }
-    ocf_say("lock: %s", got ? "granted" : "refused"); /* its end gives the lock back */
+    ocf_say("lock: %s", got ? "granted" : "refused"); /* exiting releases the lock */
     return OCF_SUCCESS;
 }

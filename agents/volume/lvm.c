@@ -22,9 +22,9 @@ const char *lvm_group_name(const char *path)
                : NULL;
 }
 
-/* ---- what LVM's programs print: a row for each thing, its fields between bars ---- */
+/* ---- parsing LVM reports: one row per object, with fields separated by '|' ---- */
 
-/* Without the blanks around it; "": there are no more. */
+/* Returns the row's next field without surrounding spaces, or "" after the last field. */
 static const char *field(char **row)
 {
     char *text = *row != NULL ? strsep(row, "|") : NULL;
@@ -40,7 +40,7 @@ static const char *field(char **row)
     return text;
 }
 
-/* The next row with something in it; NULL: there are no more. */
+/* Returns the next non-empty row, or NULL after the last row. */
 static char *next_row(char **text)
 {
     char *row;
@@ -51,7 +51,7 @@ static char *next_row(char **text)
     return row;
 }
 
-/* rows gets a string. */
+/* Runs an LVM reporting program (vgs, lvs). `rows` receives its output as a NUL-terminated string. */
 static int report(const char *program, const char *fields, const char *about, struct buf *rows, struct err *e)
 {
     const char *const args[] = {program, "--noheadings", "--nosuffix", "--units", "b",   "--separator",
@@ -113,7 +113,8 @@ struct disks {
     unsigned n;
 };
 
-/* "/dev/sdb(0),/dev/sdc(0)": where its parts begin. False: one has no name that is the same elsewhere. */
+/* Adds the IDs of the disks in an lvs "devices" field, such as "/dev/sdb(0),/dev/sdc(0)". Returns false if
+ * a disk has no WWN. */
 static bool add_disks(struct disks *d, const char *sys, char *parts)
 {
     char id[DISK_ID_SIZE], *part;
@@ -138,7 +139,8 @@ static bool add_disks(struct disks *d, const char *sys, char *parts)
     return true;
 }
 
-/* Its own number, and the disks: hosts that were installed from one image have groups of one number. */
+/* Combines the volume's UUID with its disks' IDs, because hosts installed from one image have identical
+ * LVM UUIDs. */
 static bool name_all(struct disks *d, const char *uuid, char out[DISK_ID_SIZE])
 {
     (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
@@ -158,7 +160,7 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
     }
     rc = report("lvs", "lv_uuid,lv_attr,devices", path, &rows, e);
     text = (char *)rows.data;
-    while (rc == RC_OK && (row = next_row(&text)) != NULL) { /* one for each segment */
+    while (rc == RC_OK && (row = next_row(&text)) != NULL) { /* one row per segment */
         const char *attributes;
 
         (void)snprintf(uuid, sizeof uuid, "%s", field(&row));
@@ -187,7 +189,7 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
 #define DEV "/dev/"
 #define TAG "clusterd-"
 
-/* What LVM's programs call it: GROUP/NAME. */
+/* Returns GROUP/NAME, the form that LVM's programs expect. */
 static const char *name_of(const char *path)
 {
     return path + sizeof DEV - 1;
@@ -238,7 +240,7 @@ int lvm_volume_make(const char *path, const char *vm_uuid, uint64_t bytes, struc
     (void)snprintf(tag, sizeof tag, TAG "%.40s", vm_uuid);
     rc = check_room(group, bytes, e);
     if (rc == RC_OK) {
-        /* What is in it is written over by a whole copy; nobody asks about old signatures. */
+        /* A full copy overwrites the volume, so skip zeroing and the prompt about old signatures. */
         const char *const args[] = {"lvcreate",
                                     "--yes",
                                     "--type",
@@ -266,7 +268,7 @@ int lvm_volume_make(const char *path, const char *vm_uuid, uint64_t bytes, struc
     return rc;
 }
 
-/* *there, and whether it has our tag and is open. */
+/* Finds out whether the logical volume exists (*there), has this VM's tag (*ours) and is open (*open). */
 static int look(const char *path, const char *vm_uuid, bool *there, bool *ours, bool *open, struct err *e)
 {
     char group[256], select[300], tag[80];
@@ -317,7 +319,7 @@ int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e)
         return err_set(e, RC_BUSY, "the logical volume is open on this host");
     }
     if (!ours) {
-        (void)lvm_volume_activate(path, false, NULL); /* its VM is not there any more */
+        (void)lvm_volume_activate(path, false, NULL); /* the VM no longer uses the volume here */
         (void)err_set(e, RC_REFUSED, "the cluster does not delete a logical volume that it did not create");
         err_hint(e, "when you no longer need the logical volume, run: lvremove %s", name_of(path));
         return RC_REFUSED;

@@ -1,8 +1,8 @@
 /*
- * lvm.h - LVM groups that several hosts see, by LVM's own programs (D6).
+ * lvm.h - manages LVM volume groups that several hosts share, using LVM's command-line tools (D6).
  *
- * This is the LVM of single hosts: it does not know that others see the group. So a disk of a VM is a plain
- * logical volume, whose description no host changes while a VM runs on it.
+ * Ordinary LVM does not know that other hosts see the group. A VM's disk must therefore be a plain logical
+ * volume, and no host may change that volume's metadata while the VM runs.
  */
 #ifndef CLUSTERD_AGENTS_LVM_H
 #define CLUSTERD_AGENTS_LVM_H
@@ -17,45 +17,48 @@
 struct lvm_group {
     uint64_t size_bytes, free_bytes;
     char uuid[40];
-    bool by_itself;   /* each host activates its volumes as it boots */
-    struct buf disks; /* the paths of those that it lies on, each with its NUL; owned */
+    bool by_itself;   /* autoactivation: every host activates the volumes at boot */
+    struct buf disks; /* paths of the physical volumes, each NUL-terminated; owned */
 };
 
-/* The group whose volumes are at /dev/NAME/…, by that path; NULL: it cannot be one. */
+/* Returns NAME for the path /dev/NAME, or NULL if the path cannot be a volume group's directory. */
 const char *lvm_group_name(const char *path);
-/* RC_OK; RC_NOT_FOUND: this host has no LVM; or RC_FAILED with LVM's own word. lvm_group_fini() in any case.
- */
+/* Returns RC_OK, RC_NOT_FOUND if LVM is not installed, or RC_FAILED with LVM's error message. Always call
+ * lvm_group_fini() afterwards. */
 int lvm_group_read(const char *name, struct lvm_group *out, struct err *e);
 void lvm_group_fini(struct lvm_group *g);
-/* The argument of `lvchange --activate`. With lvmlockd "y" is exclusive and would prevent live migration. */
+/* Returns the argument for `lvchange --activate`. With lvmlockd, "y" is exclusive and would prevent live
+ * migration. */
 const char *lvm_group_activation(const char *name);
 
 /*
- * Which logical volume a path names, active here or not, and on which disks. RC_OK; RC_NOT_FOUND: none (out
- * is ""), or its disks have no name that is the same elsewhere, and out tells it from others on this host
- * alone; RC_REFUSED: one that only one host may have, such as a snapshot (D6).
+ * Writes an ID for the logical volume at `path` and its disks; the volume need not be active here.
+ * Returns:
+ * - RC_OK;
+ * - RC_NOT_FOUND if no volume was found (`out` is ""), or if its disks have no WWN (`out` is then unique
+ *   only on this host);
+ * - RC_REFUSED for a type that only one host may activate, such as a snapshot (D6).
  */
 int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struct err *e);
 
 /* ---- creating and removing logical volumes ---- */
 
 /*
- * Logical volumes that the cluster makes for disks of its VMs, and removes again (D3, D6).
- *
- * They are plain, and no host activates them by itself. Each bears a tag with the UUID of its VM: what has
- * none was made by somebody else, and is left alone. LVM does not know that other hosts see the group, so
- * the caller has to be the only one who changes it (a committed job).
+ * The cluster creates and removes logical volumes for its VMs' disks (D3, D6). These volumes are linear
+ * and have autoactivation disabled. Each is tagged with its VM's UUID, and the cluster never removes a
+ * volume without that tag. LVM does not know that other hosts see the group, so the caller must be the
+ * only one changing the group, which a committed job guarantees.
  */
 
-/* /dev/GROUP/NAME: it may be a logical volume, active here or not. */
+/* Whether the path has the form /dev/GROUP/NAME. The volume need not exist or be active. */
 bool lvm_volume_is(const char *path);
-/* Makes one of so many bytes, or up to the next extent; it is active nowhere. RC_OK; RC_REFUSED: the group
- * has no room, with the figures; or what LVM says, as where there is one of that name. */
+/* Creates an inactive logical volume of `bytes`, rounded up to whole extents. Returns RC_OK, RC_REFUSED if
+ * the group lacks free space, or LVM's error, for example if the name is in use. */
 int lvm_volume_make(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e);
-/* Removes it. RC_OK also where there is none; RC_REFUSED: it was not made for this VM; RC_BUSY: somebody on
- * this host has it open. */
+/* Removes a logical volume. Returns RC_OK also if it does not exist, RC_REFUSED if it was not created for
+ * this VM, or RC_BUSY if it is open on this host. */
 int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e);
-/* Reads anew what the group has, and makes the volume usable on this host, or not any more. */
+/* Rereads the group's metadata, and activates or deactivates the logical volume on this host. */
 int lvm_volume_activate(const char *path, bool active, struct err *e);
 
 #endif

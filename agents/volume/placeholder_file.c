@@ -36,7 +36,7 @@ int placeholder_open_root(const char *volume)
     int fd = mounts_at(volume) == 0 ? open(volume, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
     struct stat own, parent;
 
-    /* It may have been mounted since the first check. */
+    /* The volume may have been mounted since mounts_at() checked. */
     if (fd >= 0 &&
         (fstat(fd, &own) < 0 || fstatat(fd, "..", &parent, 0) < 0 || own.st_dev != parent.st_dev)) {
         (void)close(fd);
@@ -45,7 +45,7 @@ int placeholder_open_root(const char *volume)
     return fd;
 }
 
-/* Takes over the descriptor. */
+/* Recursively deletes the placeholders in a directory, and closes `fd`. Returns whether there were any. */
 static bool remove_below(int fd)
 {
     AUTO_CLOSEDIR DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;

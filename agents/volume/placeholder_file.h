@@ -12,15 +12,16 @@
 #include <sys/types.h>
 
 bool placeholder_is(const struct stat *st);
-/* The process has a placeholder open. */
+/* Whether the process has a placeholder open. */
 bool placeholder_is_open(pid_t pid);
 /*
- * Opens the directory that a volume is mounted on; -1 if it is missing or something is mounted there. The
- * descriptor never leads into the volume, even if that is mounted later.
+ * Opens the directory underneath a volume's mount point. Returns -1 if the directory is missing or
+ * something is mounted on it. The descriptor never leads into the volume, even if the volume is mounted
+ * later.
  */
 int placeholder_open_root(const char *volume);
-/* Deletes all placeholders below a mount point, and returns whether there were any. A QEMU that has them open
- * does not need their names. */
+/* Deletes all placeholders below a mount point, and returns whether there were any. A QEMU process that
+ * has them open is not affected. */
 bool placeholders_remove(const char *volume);
 
 #endif

@@ -23,7 +23,7 @@ static bool await(int fd, short events, long until)
     return n > 0;
 }
 
-/* A connection, or -1 with errno. */
+/* Connects before the deadline `until`. Returns the socket, or -1 with errno set. */
 static int dial(const struct addrinfo *to, long until)
 {
     int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error = 0;
@@ -43,7 +43,7 @@ static int dial(const struct addrinfo *to, long until)
     return fd;
 }
 
-/* It may come in parts. */
+/* Whether the server sends the expected greeting, which may arrive in several parts. */
 static bool greets(int fd, const char *greeting, long until, char why[256])
 {
     size_t len = strlen(greeting), have = 0;
@@ -93,7 +93,7 @@ bool server_answers(const char *host, const char *port, const char *greeting, lo
 
 #define BLANKS " \t\r\n"
 
-/* Ceph takes blanks, '_' and '-' in the names of its options as the same. */
+/* Ceph treats spaces, '_' and '-' in option names as equivalent. */
 static bool is_option(const char *line, size_t len, const char *name)
 {
     size_t n = strlen(name);
@@ -145,15 +145,15 @@ bool ceph_monitors(const char *conf, char *out, size_t size)
     return read_option(conf, "mon_host", out, size);
 }
 
-/* "[v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0] 10.0.0.2, mon3:6789 [2001:db8::1]:6789" */
+/* Example list: "[v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0] 10.0.0.2, mon3:6789 [2001:db8::1]:6789" */
 bool ceph_monitor_next(const char **at, char host[256], char port[8])
 {
     const char *from = *at + strspn(*at, " \t,;"), *end;
     size_t len;
 
-    from += *from == '[' && (from[1] == 'v' || from[1] == ' '); /* all addresses of one monitor */
+    from += *from == '[' && (from[1] == 'v' || from[1] == ' '); /* brackets group one monitor's addresses */
     from += strncmp(from, "v1:", 3) == 0 || strncmp(from, "v2:", 3) == 0 ? 3 : 0;
-    end = *from == '[' ? strchr(from, ']') : NULL; /* an address with colons */
+    end = *from == '[' ? strchr(from, ']') : NULL; /* an IPv6 address */
     from += end != NULL;
     len = end != NULL ? (size_t)(end - from) : strcspn(from, ":/,; \t]");
     (void)snprintf(host, 256, "%.*s", (int)len, from);

@@ -1,4 +1,4 @@
-/* server.h - storage servers: whether one answers this host, and which Ceph cluster this host uses. */
+/* server.h - checks whether a storage server responds, and reads which Ceph cluster this host uses. */
 #ifndef CLUSTERD_AGENTS_SERVER_H
 #define CLUSTERD_AGENTS_SERVER_H
 
@@ -6,8 +6,9 @@
 #include <stddef.h>
 
 /*
- * Connects by TCP, within ms, and hangs up. greeting: what such a server says first; NULL: nothing. False,
- * and why has the reason: it does not answer, or says something else.
+ * Opens a TCP connection within `ms`, then closes it. `greeting` is the text that the server must send
+ * first, or NULL. Returns false, with the reason in `why`, if the server does not respond or sends other
+ * text.
  */
 bool server_answers(const char *host, const char *port, const char *greeting, long ms, char why[256]);
 
@@ -15,14 +16,15 @@ bool server_answers(const char *host, const char *port, const char *greeting, lo
 
 #define CEPH_CONF "/etc/ceph/ceph.conf"
 
-/* Which cluster it is, whatever host asks: its number, else its monitors. False: the file does not say. */
+/* Writes an ID of the Ceph cluster: its fsid, or else its list of monitors. Returns false if the file has
+ * neither. */
 bool ceph_cluster(const char *conf, char *out, size_t size);
-/* Its fsid. False: the file has none. */
+/* Reads the option fsid. Returns false if it is not set. */
 bool ceph_fsid(const char *conf, char *out, size_t size);
-/* Its monitors, as the file has them. */
+/* Reads the option mon_host, the list of monitors. Returns false if it is not set. */
 bool ceph_monitors(const char *conf, char *out, size_t size);
-/* The next monitor of such a list, which *at is moved behind: the host, and the port ("" if it names none).
- */
+/* Parses the next monitor in a mon_host list and advances *at. `port` is "" if the entry has none. Returns
+ * false at the end of the list. */
 bool ceph_monitor_next(const char **at, char host[256], char port[8]);
 
 #endif

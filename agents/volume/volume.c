@@ -15,8 +15,8 @@
 
 #define FOLDER_MODE 0711
 
-/* Whether a path leads out of the folder that it begins in; libvirt writes "web1/../base" for an image that
- * names "../base". */
+/* Whether a relative path escapes from its starting directory. libvirt writes "web1/../base" for an image
+ * whose backing file is "../base". */
 static bool leaves(const char *path)
 {
     int depth = 0;
@@ -90,9 +90,9 @@ void volume_drop_folders(const char *path)
     } while (rmdir(folder) == 0);
 }
 
-/* ---- files that are reached by other paths ---- */
+/* ---- finding a file's volume through the mount table ---- */
 
-/* The next field of a line, which becomes a string of its own; NULL: there is none. */
+/* Terminates and unescapes the line's next field in place. Returns NULL after the last field. */
 static char *field(char **at)
 {
     char *begin = *at, *end = begin != NULL ? strpbrk(begin, " \n") : NULL;
@@ -105,7 +105,7 @@ static char *field(char **at)
     return end != NULL ? begin : NULL;
 }
 
-/* "36 35 98:0 /root /point options … - type …" */
+/* Parses one mountinfo line: "36 35 98:0 /root /point options ... - type ..." */
 static bool parse_line(char *line, struct shared_mount *m)
 {
     const char *id = field(&line), *parent = field(&line), *word;
@@ -187,7 +187,7 @@ const struct shared_mount *shared_elsewhere(const struct shared *s, const struct
     return NULL;
 }
 
-/* What of path is below folder: "" when it is that itself, NULL when it is elsewhere. */
+/* Returns the part of `path` below `folder`: "" if both are equal, NULL if the path is outside. */
 static const char *rest(const char *path, const char *folder)
 {
     size_t n = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
@@ -195,7 +195,8 @@ static const char *rest(const char *path, const char *folder)
     return strncmp(path, folder, n) == 0 && (path[n] == '/' || path[n] == '\0') ? path + n : NULL;
 }
 
-/* The mount that a path is in: the deepest, and of those at one place the last. */
+/* Returns the mount that contains a path: the one with the longest mount point, and among those the
+ * topmost. */
 static const struct shared_mount *mount_of(const struct shared *s, const char *path)
 {
     const struct shared_mount *found = NULL;

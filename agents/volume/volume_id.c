@@ -54,7 +54,8 @@ static void nonce_path(const struct volume_id *v, char path[PATH_MAX])
     (void)snprintf(path, PATH_MAX, "%.3800s/.clusterd/%.32s-%.64s.nonce", v->root, v->cluster, v->volume);
 }
 
-/* A file system without O_DIRECT drops the file from its cache instead. */
+/* Opens a file with O_DIRECT. If the file system does not support that, drops the file's cached pages
+ * instead. */
 static int open_uncached(const char *path, int flags)
 {
     int fd = files_open(path, flags | O_DIRECT | O_CLOEXEC | O_NOFOLLOW);
@@ -66,8 +67,8 @@ static int open_uncached(const char *path, int flags)
     return fd;
 }
 
-/* Reads up to `size` bytes into memory aligned for O_DIRECT, zero-filled past the end of the file. The caller
- * frees it. NULL, with errno, on failure. */
+/* Reads up to `size` bytes into memory aligned for O_DIRECT, zero-filled past the end of the file. The
+ * caller frees the result. Returns NULL with errno set on failure. */
 static uint8_t *read_blocks(int fd, off_t offset, size_t size, size_t *got)
 {
     uint8_t *data = aligned_alloc(NONCE_BLOCK, size);
@@ -108,7 +109,7 @@ int nonce_read(const struct volume_id *v, uint64_t *nonce, struct err *e)
     return rc;
 }
 
-/* Returns 0 or errno. */
+/* Overwrites the older of this node's two blocks. Returns 0 or errno. */
 static int write_own_block(int fd, unsigned node, uint64_t nonce)
 {
     off_t offset = (off_t)(node - 1) * 2 * NONCE_BLOCK;
@@ -120,8 +121,8 @@ static int write_own_block(int fd, unsigned node, uint64_t nonce)
     if (pair == NULL) {
         return errno;
     }
-    /* The file gets its full size at once. Other nodes may cache the size, and would miss a block beyond it.
-     * A file system that cannot extend it this way still takes the write. */
+    /* Extend the file to its full size now, because other nodes may cache the size and would miss a block
+     * beyond it. If ftruncate() fails, the write still works. */
     if (got < (size_t)2 * NONCE_BLOCK) {
         (void)!ftruncate(fd, NONCE_FILE);
     }
@@ -158,7 +159,7 @@ int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *
     return created ? files_sync_folder(path, e) : RC_OK;
 }
 
-/* ---- the owner ---- */
+/* ---- the owner file ---- */
 
 static void owner_path(const struct volume_id *v, char path[PATH_MAX])
 {
@@ -218,7 +219,8 @@ void owner_release(const struct volume_id *v)
 
 /* ---- the mount on this host ---- */
 
-/* Returns the length of the text; 0 if the root cannot be examined. */
+/* Fills in the path of the mount record, and its text: the root's device and inode. Returns the text's
+ * length, or 0 if stat() fails. */
 static size_t describe_mount(const struct volume_id *v, char path[PATH_MAX], char text[TEXT_MAX])
 {
     struct stat st;
@@ -237,7 +239,7 @@ void mount_remember(const struct volume_id *v)
 
     if (len == 0 || files_mkdirs(MOUNTS, 0755, NULL) != RC_OK ||
         files_replace(path, text, len, 0600, NULL) != RC_OK) {
-        (void)unlink(path); /* the nonce still finds a copy, one round later */
+        (void)unlink(path); /* the nonce check still detects a copy, one round later */
     }
 }
 
@@ -251,7 +253,7 @@ bool mount_has_changed(const struct volume_id *v)
            (b.len != len || memcmp(b.data, text, len) != 0);
 }
 
-/* ---- before a VM uses its disks ---- */
+/* ---- checks before a VM uses its disks ---- */
 
 static int check(const struct volume_id *v, uint64_t current, struct err *e)
 {
@@ -322,7 +324,7 @@ static int hold_write(const struct volume_id *v, uint64_t nonce, struct err *e)
     return rc == RC_OK ? files_replace(path, text, (size_t)len, 0600, e) : rc;
 }
 
-/* RC_NOT_FOUND: the volume is not held. */
+/* Returns RC_NOT_FOUND if the volume is not held. */
 static int hold_read(const char *volume, struct hold *h, struct err *e)
 {
     char path[PATH_MAX];
@@ -352,7 +354,7 @@ void arrivals_note_nonce(const struct volume_id *v, uint64_t nonce)
     struct hold h;
 
     if (hold_read(v->volume, &h, NULL) == RC_OK && h.nonce == NOT_READ) {
-        (void)hold_write(v, nonce, NULL); /* otherwise the next read tries again */
+        (void)hold_write(v, nonce, NULL); /* on failure, the next nonce read retries */
     }
 }
 

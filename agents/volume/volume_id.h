@@ -1,9 +1,10 @@
 /*
- * volume_id.h - the files by which a volume's storage is recognised (D9), in its directory `.clusterd`.
+ * volume_id.h - the files in a volume's `.clusterd` directory that identify its storage (D9).
  *
- * `CLUSTER-VOLUME.nonce` has two blocks for each node that has written a nonce. The storage's nonce is the
- * highest valid one in the file. A node writes only its own blocks, and never the one with its higher nonce,
- * so neither a late nor a torn write can lower that. `owner` names the cluster that has added the volume.
+ * `CLUSTER-VOLUME.nonce` has two blocks for each node that has written a nonce (the verification marker).
+ * The storage's nonce is the highest valid one in the file. A node writes only its own blocks, and never
+ * the block with its higher nonce, so neither a late nor a torn write can lower the storage's nonce. The
+ * file `owner` names the cluster that added the volume.
  */
 #ifndef CLUSTERD_AGENTS_VOLUME_ID_H
 #define CLUSTERD_AGENTS_VOLUME_ID_H
@@ -29,47 +30,47 @@ struct volume_owner {
     char name[NAME_SIZE];
 };
 
-/* The nonce in a block; 0: there is no valid one. */
+/* Returns the nonce in a block, or 0 if the block is invalid. */
 uint64_t nonce_decode(const uint8_t block[NONCE_BLOCK]);
-/* Reads from the storage itself, past this host's cache. Storage without the file has nonce 0. */
+/* Reads the storage's nonce, bypassing this host's cache. The nonce is 0 if the file does not exist. */
 int nonce_read(const struct volume_id *v, uint64_t *nonce, struct err *e);
-/* Writes durably. *full is set, and RC_OK returned, if there is no space for it. */
+/* Writes a nonce durably. If the volume is full, sets *full and returns RC_OK. */
 int nonce_write(const struct volume_id *v, unsigned node, uint64_t nonce, bool *full, struct err *e);
 
 bool owner_decode(const char *text, struct volume_owner *out);
-/* RC_OK, RC_NOT_FOUND if the storage has no valid owner, or RC_IO. */
+/* Returns RC_OK, RC_NOT_FOUND if the storage has no valid owner file, or RC_IO. */
 int owner_read(const struct volume_id *v, struct volume_owner *out, struct err *e);
 int owner_write(const struct volume_id *v, const char *cluster_name, struct err *e);
-/* Deletes the file if it names this cluster. */
+/* Deletes the owner file if it names this cluster. */
 void owner_release(const struct volume_id *v);
 
-/* Remembers, until this host reboots, which directory is mounted at the root. */
+/* Records which directory is mounted at the root. The record lasts until this host reboots. */
 void mount_remember(const struct volume_id *v);
-/* Another directory is known to be mounted there now. */
+/* Whether the root is known to be a different directory than mount_remember() recorded. */
 bool mount_has_changed(const struct volume_id *v);
 
 /*
- * Checks the volumes in a list "NAME=NONCE NAME=NONCE", which are mounted below `directory`. RC_REFUSED: one
- * is different storage; RC_IO: one could not be read.
+ * Checks the volumes in a list "NAME=NONCE NAME=NONCE", which are mounted below `directory`. Returns
+ * RC_REFUSED if a volume is the wrong storage, or RC_IO if a volume could not be read.
  */
 int volume_id_check_all(const char *directory, const char *cluster, const char *list, struct err *e);
 
 /* ---- incoming live migrations ---- */
 
 /*
- * Keeps a late live migration off a volume that this node has not verified yet (D9).
+ * These functions keep a late live migration off a volume that this node has not verified yet (D9).
  *
- * A migration that was interrupted can remain pending in its source's libvirt, and deliver the VM after the
- * target has rebooted and mounted the volume again. No agent runs on the target then, only libvirt's hook.
- * The hook admits a VM once the volume's nonce has advanced since the mount: the nonce of a copy does not.
+ * An interrupted migration can remain pending in the source's libvirt, and deliver the VM after the target
+ * has rebooted and mounted the volume again. No agent runs on the target then, only libvirt's hook. The
+ * hook admits a VM once the volume's nonce has advanced since the mount, which never happens on a copy.
  */
 
-/* Before the volume is mounted: refuses all VMs on it. */
+/* Starts refusing all incoming VMs that use the volume. Call before mounting the volume. */
 int arrivals_hold(const struct volume_id *v, struct err *e);
-/* A nonce was read after the mount. From the first such call on, any higher nonce ends the hold. */
+/* Records the first nonce read after the mount. Any higher nonce then releases the hold. */
 void arrivals_note_nonce(const struct volume_id *v, uint64_t nonce);
 void arrivals_release(const struct volume_id *v);
-/* RC_OK if the VM with that XML may arrive. */
+/* Returns RC_OK if the VM with this domain XML may migrate to this node. */
 int arrivals_check(const char *xml, struct err *e);
 
 #endif

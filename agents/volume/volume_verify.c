@@ -1,4 +1,4 @@
-/* volume_verify.c - the checks of the SharedVolume agent that recognise a volume's storage (D9). */
+/* volume_verify.c - the SharedVolume agent's checks that a volume is on the right storage (D9). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -59,7 +59,8 @@ int verify_storage(const char *root)
     if (owner_is("check")) {
         return check_owner(&v);
     }
-    /* A read that fails is no evidence. The node stays unverified until `verify` succeeds. */
+    /* A failed read does not show that the storage is wrong. The node stays unverified until the action
+     * `verify` succeeds. */
     if (nonce_read(&v, &nonce, NULL) != RC_OK || nonce >= number("nonce")) {
         return OCF_SUCCESS;
     }
@@ -134,7 +135,8 @@ void verify_stopping(const char *root)
     }
 }
 
-/* Writes the next nonce. The owner is missing if an older version has added the volume. */
+/* Writes the next nonce. Also writes the owner file, which is missing if an older version added the
+ * volume. */
 static int renew(const struct volume_id *v, bool *full, struct err *e)
 {
     struct volume_owner owner;
@@ -164,7 +166,7 @@ int verify_nonce(const char *root)
         return OCF_SUCCESS;
     }
     rc = nonce_read(&v, &nonce, &e);
-    /* D9: a new nonce would turn an older copy into the volume. */
+    /* Never write to an outdated copy, because the new nonce would make it pass as the volume (D9). */
     if (rc == RC_OK && number("write_nonce") != 0 && nonce >= number("nonce")) {
         rc = renew(&v, &full, &e);
         rc = rc == RC_OK ? nonce_read(&v, &nonce, &e) : rc;
