@@ -1,4 +1,4 @@
-/* alert.c - alerts: who is told of what happens. */
+/* alert.c - the `alert` commands, which manage notifications about cluster events. */
 #include "cli.h"
 #include "request/client.h"
 #include "output/output.h"
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#define TEST_MS 60000 /* a program may take half a minute */
+#define TEST_MS 60000 /* an alert program may run for 30 s */
 #define LOOK_MS 200
 
 static void print_list(struct json_object *document)
@@ -59,7 +59,8 @@ static int run_remove(struct cli *c)
     return query_change(c, "alert remove", client_args("alert", c->arg[0], NULL), "removed", NULL, "removed");
 }
 
-/* The alert as the cluster has it (owned by the caller), or NULL with the error printed. */
+/* Returns the alert named on the command line (owned by the caller), or NULL. Prints the error if the
+ * query fails. */
 static struct json_object *look(struct cli *c)
 {
     struct json_object *document, *list, *found = NULL;
@@ -77,7 +78,8 @@ static struct json_object *look(struct cli *c)
     return found;
 }
 
-/* It has got through when nothing waits any more: what waited before the test goes first. */
+/* The test event has been delivered once the alert's queue is empty, because earlier events are sent
+ * first. */
 static int run_test(struct cli *c)
 {
     const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};

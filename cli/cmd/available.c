@@ -19,8 +19,8 @@ static struct json_object *storage_of(const struct asked *node)
     return out_get(out_get(node->result, "available"), "storage");
 }
 
-/* The last part of the source if that is a free name, else volN. `names` maps the sources so far to theirs.
- */
+/* Suggests a volume name: the source's last path component if that name is free, else volN. `names` maps
+ * each source seen so far to its suggested name. */
 static const char *choose_name(const char *source, struct json_object *names, struct json_object *volumes)
 {
     const char *slash = strrchr(source, '/');
@@ -93,7 +93,7 @@ struct json_object *available_merge(const struct asked *nodes, unsigned n, struc
     for (unsigned i = 0; i < n; i++) {
         for (size_t k = 0; k < out_length(storage_of(&nodes[i])); k++) {
             struct json_object *o = describe(json_object_array_get_idx(storage_of(&nodes[i]), k), nodes, n);
-            /* A disk that only one of several nodes sees is that node's own. */
+            /* A disk that only one of several nodes sees is a local disk. */
             bool local =
                 strcmp(out_text(o, "kind"), "mount") != 0 && n > 1 && out_length(out_get(o, "seen_on")) < 2;
 
@@ -146,7 +146,7 @@ static struct json_object *make_request(struct cli *c, struct json_object *volum
     return request;
 }
 
-/* Fails only if no node has replied. */
+/* Warns about each node that did not list its storage. Fails only if no node replied. */
 static int report_silent(struct cli *c, const struct asked *nodes, unsigned n)
 {
     unsigned silent = 0;

@@ -6,9 +6,9 @@
 
 int available_list(struct cli *c);
 /*
- * Combines the nodes' replies (agents/host/inspect_available.c). `volumes` is the cluster's list, whose names
- * are taken. Returns [{"kind", "path", "from", "size_bytes", "seen_on", "missing_on", "command"}…], owned by
- * the caller.
+ * Combines the nodes' replies (agents/host/inspect_available.c). `volumes` lists the existing volumes,
+ * whose names are not suggested. Returns [{"kind", "path", "from", "size_bytes", "seen_on", "missing_on",
+ * "command"}…], owned by the caller.
  */
 struct json_object *available_merge(const struct asked *nodes, unsigned n, struct json_object *volumes);
 

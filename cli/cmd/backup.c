@@ -1,4 +1,4 @@
-/* backup.c - VMs are written to a folder of this host, and come back from there. */
+/* backup.c - `vm backup` and `vm restore`: back up VMs to a directory on this host, and restore them. */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -16,13 +16,14 @@
 #include "replica/received.h"
 #include "replica/replica_runner.h"
 
-#define WAIT_MS  600000 /* for others who are at work on the VM, unless --timeout says otherwise */
+#define WAIT_MS  600000 /* default wait for other operations on the VM; see --timeout */
 #define LOOK_MS  30000
-#define START_MS 120000 /* a VM that starts meanwhile runs by then */
+#define START_MS 120000 /* how long to wait for a starting VM to run */
 #define POLL_MS  1000
-/* ---- what both need ---- */
+/* ---- shared helpers ---- */
 
-/* The folder that the operator means, wherever he stands. 0, or the printed error's code. */
+/* Resolves `dir` to the absolute path of an existing directory. Returns 0, or the code of the printed
+ * error. */
 static int find_folder(struct cli *c, const char *dir, char out[PATH_MAX])
 {
     struct stat st;
@@ -46,7 +47,8 @@ static void tell_time(int64_t ms, char out[64])
     }
 }
 
-/* The volume that a file is on, as `volume list` has it; borrowed from the list. NULL: none. */
+/* Returns the entry of `volumes` (from `volume list`) that contains the file, or NULL. The entry is
+ * borrowed. */
 static struct json_object *volume_of(struct json_object *volumes, const char *path)
 {
     for (size_t i = 0; i < out_length(volumes); i++) {
@@ -70,14 +72,15 @@ static int get_vm(struct cli *c, struct json_object **vm)
     return query_get(c, "vm show", args, vm, "look up the VM");
 }
 
-/* Nothing is at work on it, and nobody wants it to run. */
+/* Whether the VM is stopped, is meant to stay stopped, and has no operation in progress. */
 static bool is_off(struct json_object *vm)
 {
     return out_is_null(vm, "node") && out_is_null(vm, "operation") && out_is_null(vm, "moving_files") &&
            out_is_null(vm, "abroad") && strcmp(out_text(vm, "wanted"), "running") != 0;
 }
 
-/* The disks of a VM that is to start are let go at once. Where nobody answers, nothing can start it. */
+/* Polled during an offline backup, which must release the disks as soon as the VM should start. If the
+ * daemon does not reply, the VM counts as off, because nothing can start it. */
 static bool is_still_off(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
@@ -87,7 +90,7 @@ static bool is_still_off(struct cli *c)
     return off;
 }
 
-/* Runs, or is off for good: *vm is as it is then. */
+/* Waits until the VM is either running or stopped, and returns its description in *vm. Refuses a saved VM. */
 static int wait_settled(struct cli *c, struct json_object **vm)
 {
     int64_t until = client_now_ms() + START_MS;
@@ -134,7 +137,8 @@ static struct json_object *make_request(struct cli *c, struct json_object *vm, c
     return o;
 }
 
-/* Where the backup lies is for the operator to judge. */
+/* Warns if the backup directory is on the system disk or on the VM's own volume. The operator may still
+ * use it. */
 static void warn_of_place(struct cli *c, const char *dir, struct json_object *volumes,
                           struct json_object *disks)
 {
@@ -175,7 +179,7 @@ static void print_backup(struct cli *c, struct json_object *result)
            (long long)out_int(result, "points"), out_int(result, "points") == 1 ? "" : "s");
 }
 
-/* One try. *again: the VM was started meanwhile. */
+/* Makes one backup attempt. Sets *again if the VM was started meanwhile, so the caller should retry. */
 static int back_up(struct cli *c, struct json_object *volumes, const char *dir, bool *again)
 {
     AUTO_JSON struct json_object *vm = NULL, *scratch = NULL, *request = NULL, *result = NULL;
@@ -238,7 +242,8 @@ static int run_backup(struct cli *c)
 
 /* ---- vm restore ---- */
 
-/* The only one in the folder: 0 and *found (borrowed), or the printed error's code. */
+/* Selects the directory's only backup. Returns 0 and sets *found (borrowed), or the code of the printed
+ * error. */
 static int choose(struct cli *c, struct json_object *backups, const char *dir, struct json_object **found)
 {
     char hint[PATH_MAX + 100];
@@ -284,7 +289,7 @@ static void print_list(struct json_object *backups)
     table_print(t, 0);
 }
 
-/* In the cluster there is a VM of that name. */
+/* Whether the cluster has a VM with this name. Also true if the query fails for another reason. */
 static bool has_vm(struct cli *c, const char *name)
 {
     AUTO_JSON struct json_object *vm = NULL;
@@ -294,8 +299,8 @@ static bool has_vm(struct cli *c, const char *name)
     return has;
 }
 
-/* Where its disks come: --volume, the volume of its first disk, or this node's default. Borrowed from the
- * list. */
+/* Chooses the volume for the restored disks: --volume, else the volume of the backup's first disk, else
+ * this node's default volume. *volume is borrowed from `volumes`. */
 static int find_volume(struct cli *c, struct json_object *volumes, struct json_object *backup,
                        struct json_object **volume)
 {
@@ -327,7 +332,7 @@ static int find_volume(struct cli *c, struct json_object *volumes, struct json_o
                      "the volume that held the VM when it was backed up does not exist in this cluster");
 }
 
-/* The files of a VM that the cluster does not take are nobody's. */
+/* Deletes the restored files after the cluster has refused the VM. */
 static void drop_files(struct json_object *files)
 {
     for (size_t i = 0; i < out_length(files); i++) {
@@ -335,7 +340,8 @@ static void drop_files(struct json_object *files)
     }
 }
 
-/* With its settings; but those that it waits for at its start may not be here. */
+/* Adds the restored VM. Unless it is a copy, the VM keeps its settings except start_after, because those
+ * VMs may not exist in this cluster. */
 static int add_vm(struct cli *c, const char *name, bool copy, struct json_object *answer)
 {
     struct json_object *settings = copy ? NULL : out_get(answer, "settings");

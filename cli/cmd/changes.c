@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* By what the elements of a list are told apart; NULL: the member changes as a whole. */
+/* Returns the key that identifies the elements of this list, or NULL if the member is compared as a whole. */
 static const char *key_of(const char *member)
 {
     static const struct {
@@ -26,7 +26,8 @@ static struct json_object *take_whole(struct json_object *known, const char *nam
     return json_object_get(now);
 }
 
-/* {"set": […], "gone": […]}, or NULL. */
+/* Compares a keyed list with its known state. Returns {"set": […], "gone": […]}, or NULL if nothing
+ * changed. */
 static struct json_object *take_list(struct json_object *known, const char *name, struct json_object *now,
                                      bool some)
 {

@@ -1,8 +1,8 @@
 /*
- * changes.h - what differs between two documents of `clusterctl status`.
+ * changes.h - computes the differences between successive `clusterctl status` documents.
  *
- * Pure: what is known is an object with the document's members. Its lists that have a key (nodes, vms and
- * volumes by name, operations by id) are kept as objects, an element by its key.
+ * The code does no I/O. The previous status is kept in an object with the same members as the document,
+ * except that keyed lists become objects: nodes, vms and volumes are keyed by name, operations by id.
  */
 #ifndef CLI_CHANGES_H
 #define CLI_CHANGES_H
@@ -11,9 +11,10 @@
 
 #include <stdbool.h>
 
-/* What is new or other in status, as a line of `status --changes` has it (owned by the caller), or NULL when
- * nothing is. known, at first an empty object, is as status afterwards; it shares elements with it. some_vms:
- * status has only the VMs that may have changed, and none is gone. */
+/* Returns what changed since the last call, as one line of `status --changes` (owned by the caller), or
+ * NULL if nothing changed. `known` starts as an empty object; this function updates it to match `status`,
+ * and both then share elements. `some_vms` means that `status` lists only the VMs that may have changed,
+ * and that no VM was removed. */
 struct json_object *changes_take(struct json_object *known, struct json_object *status, bool some_vms);
 
 #endif

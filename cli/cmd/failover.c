@@ -1,4 +1,7 @@
-/* failover.c - VMs of another site go on here, from their replicas. */
+/*
+ * failover.c - `replica failover` and `replica failback`: run another site's VMs here, from their
+ * replicas.
+ */
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +16,7 @@
 #include "request/wait.h"
 #include "common/units.h"
 
-#define ALIVE_MS 600000 /* a site that has sent something since may be alive */
+#define ALIVE_MS 600000 /* a site that sent data this recently may still be up */
 
 static int64_t now_ms(void)
 {
@@ -33,7 +36,8 @@ static void moment(int64_t ms, char *out, size_t size)
     }
 }
 
-/* It was added from there before. */
+/* Whether the VM's first disk is in this replica directory, which means that an earlier failover added the
+ * VM. */
 static bool is_from(struct json_object *vm, const char *folder)
 {
     struct json_object *disks = out_get(vm, "disks");
@@ -44,18 +48,19 @@ static bool is_from(struct json_object *vm, const char *folder)
 
 /* ---- failover ---- */
 
-/* Of one command line: one VM, or a whole site. */
+/* The state of one failover command, for one VM or a whole site. */
 struct failover {
     struct cli *c;
     bool all;
-    bool vouched;                    /* the operator has given his word that the other site is off */
-    struct json_object *back;        /* owned; the replica of one that came: it is to be replicated back */
-    struct json_object *names, *ops; /* of those that start */
-    int64_t still_ms;                /* of the last one, as struct switched has it */
+    bool vouched;                    /* the operator confirmed that the other site is off */
+    struct json_object *back;        /* owned; the replica of a VM whose replication must be reversed */
+    struct json_object *names, *ops; /* the VMs being started, and their operations */
+    int64_t still_ms;                /* when the last VM was paused (see struct switched) */
     int rc;                          /* the first failure */
 };
 
-/* " (12.3 MiB …)": by what the VM's own site has said, as far as it is about the newest point. */
+/* Writes an estimate of the lost data, such as " (12.3 MiB …)", from the primary site's last report.
+ * Writes "" unless the newest recovery point is used. */
 static void say_lost(struct json_object *replica, int64_t point_ms, int64_t newest_ms, char *out, size_t size)
 {
     struct json_object *word = out_get(replica, "last_word");
@@ -70,7 +75,7 @@ static void say_lost(struct json_object *replica, int64_t point_ms, int64_t newe
         (void)snprintf(out, size, " (%s unsent at the last contact, %s ago)",
                        size_text((uint64_t)pending).text, duration_text(now_ms() - heard).text);
     } else if (since > 0 && heard > since &&
-               now_ms() > point_ms) { /* that has come since; it will have gone on so */
+               now_ms() > point_ms) { /* a newer point arrived after the report: assume the same write rate */
         (void)snprintf(
             out, size, " (about %s, estimated from the VM's earlier write rate)",
             size_text((uint64_t)((double)pending / (double)(heard - since) * (double)(now_ms() - point_ms)))
@@ -78,7 +83,8 @@ static void say_lost(struct json_object *replica, int64_t point_ms, int64_t newe
     }
 }
 
-/* Says what is lost, and has the operator vouch for the other site: --unplanned is his word as well. */
+/* Shows the data loss, and asks the operator to confirm that the VM is off at the other site. --unplanned
+ * counts as that confirmation. */
 static int confirm(struct failover *f, struct json_object *replica, struct json_object *point)
 {
     struct json_object *points = out_get(replica, "points");
@@ -109,8 +115,8 @@ static int confirm(struct failover *f, struct json_object *replica, struct json_
 }
 
 /*
- * H1: its own site hands the VM over, with all that it has written. Where that site is silent, or an older
- * point is wanted, it takes the operator's word.
+ * Asks the primary site to hand over the VM with all its writes (H1). If that site does not respond, or an
+ * older recovery point was chosen, the operator must confirm instead.
  */
 static int agree(struct failover *f, struct json_object *replica, struct json_object *point,
                  struct switched *got)
@@ -119,7 +125,7 @@ static int agree(struct failover *f, struct json_object *replica, struct json_ob
 
     *got = (struct switched){0, true, 0};
     if (strcmp(out_text(replica, "state"), "taken-over") == 0) {
-        return 0; /* it was asked then */
+        return 0; /* already agreed in an earlier attempt */
     }
     if (!f->vouched && !cli_flag(f->c, "unplanned") && cli_value(f->c, "point") == NULL) {
         rc = cli_flag(f->c, "live") ? switch_check(f->c, replica) : 0;
@@ -135,7 +141,7 @@ static int agree(struct failover *f, struct json_object *replica, struct json_ob
     return confirm(f, replica, point);
 }
 
-/* What this site had of the VM before another one took it over makes room for it. */
+/* Removes the VM's old definition, left from before another site took the VM over. Keeps the old disks. */
 static int make_room(struct cli *c, const char *name, struct json_object *old)
 {
     struct json_object *result = NULL;
@@ -154,7 +160,8 @@ static int make_room(struct cli *c, const char *name, struct json_object *old)
     return rc;
 }
 
-/* As it was set when it ran here; else as important as at its own site. Owned by the caller. */
+/* Returns the VM's settings, owned by the caller: those from when it last ran here, else those from the
+ * primary site, else only its priority. */
 static struct json_object *settings_of(struct json_object *replica, struct json_object *answer,
                                        struct json_object *old)
 {
@@ -165,8 +172,8 @@ static struct json_object *settings_of(struct json_object *replica, struct json_
                          : client_args("priority", priority[0] != '\0' ? priority : NULL, NULL);
 }
 
-/* An interrupt now would leave a VM that is this site's, and runs nowhere. Waiting for its start heeds Ctrl-C
- * again (wait.c). */
+/* Ignores signals while `hold` is true, because an interrupt would leave a VM that belongs to this site
+ * but runs nowhere. Waiting for the VM's start handles Ctrl-C again (wait.c). */
 static void hold_on(bool hold)
 {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
@@ -176,7 +183,8 @@ static void hold_on(bool hold)
     }
 }
 
-/* H3: the other site's devices and servers mean nothing here, so the VM runs from the replica's images. */
+/* Reports that the VM now runs from the replica's images, because the other site's devices and storage
+ * servers are not valid here (H3). */
 static void note_storage(struct cli *c, const char *name, const char *folder)
 {
     cli_note(c,
@@ -185,7 +193,7 @@ static void note_storage(struct cli *c, const char *name, const char *folder)
              name, folder, name);
 }
 
-/* old: what this cluster has of that name; NULL: nothing. */
+/* `old` is this cluster's existing VM of the same name, or NULL. */
 static int take_over(struct cli *c, struct json_object *replica, struct json_object *point,
                      const struct switched *got, struct json_object *old)
 {
@@ -215,13 +223,13 @@ static int take_over(struct cli *c, struct json_object *replica, struct json_obj
     return rc;
 }
 
-/* Another site has taken it over from this one. */
+/* Whether another site has taken this VM over. */
 static bool is_away(struct json_object *vm)
 {
     return strcmp(out_text(out_get(vm, "replica"), "state"), "taken-over") == 0;
 }
 
-/* Nothing of this cluster is in the way but what it has handed over itself. */
+/* Refuses if this cluster has a VM of that name, unless another site took that VM over. */
 static int check_old(struct cli *c, const char *name, struct json_object *old)
 {
     if (old == NULL || is_away(old)) {
@@ -235,7 +243,7 @@ static int check_old(struct cli *c, const char *name, struct json_object *old)
         "this cluster already has a different VM named '%s'", name);
 }
 
-/* The VM becomes this cluster's. *start: it is to run. */
+/* Fails over one VM, so that it belongs to this cluster. Sets *start if the caller should start the VM. */
 static int bring(struct failover *f, const char *name, bool *start)
 {
     struct json_object *replica, *point, *old = NULL;
@@ -275,7 +283,8 @@ static int bring(struct failover *f, const char *name, bool *start)
     return rc;
 }
 
-/* Once it starts: its disks are read as long as it is off. */
+/* Reverses the replication. Call this after starting the VM, because replication reads a stopped VM's
+ * disks directly. */
 static void reverse(struct failover *f)
 {
     if (f->back != NULL) {
@@ -287,7 +296,7 @@ static void reverse(struct failover *f)
 
 /* ---- a whole site ---- */
 
-/* It begins to start, and the next one is asked for. */
+/* Starts the VM without waiting, so that the next VM's failover can begin. */
 static int begin_start(struct failover *f, const char *name)
 {
     AUTO_JSON struct json_object *result = NULL;
@@ -324,7 +333,8 @@ static int by_priority(const void *a, const void *b)
     return d != 0 ? d : strcmp(out_text(x, "vm"), out_text(y, "vm"));
 }
 
-/* Those of one site that it still has: 0 and *list, owned by the caller; or the code of the printed error. */
+/* Lists one site's replicas that have not failed over yet, highest priority first. The caller owns *list.
+ * Returns 0, or the code of the printed error. */
 static int list_all(struct cli *c, struct json_object **list)
 {
     struct json_object *sites = NULL, *received;
@@ -355,7 +365,8 @@ static int list_all(struct cli *c, struct json_object **list)
     return rc;
 }
 
-/* One after the other, the most important first: each is down for its own switch alone. */
+/* Fails over the VMs one at a time, highest priority first, so that each VM is down only during its own
+ * switch. */
 static int bring_all(struct failover *f)
 {
     AUTO_JSON struct json_object *list = NULL;
@@ -386,7 +397,8 @@ static int bring_all(struct failover *f)
     return f->rc != 0 ? f->rc : rc;
 }
 
-/* Its memory is of no use here: no node could restore it. (One that only waits for room has met no error.) */
+/* Whether restoring the VM's saved memory failed at this site. A VM that only waits for capacity has no
+ * error. */
 static bool is_unfit(struct cli *c, const char *name)
 {
     AUTO_JSON struct json_object *vm = arrival_show(c, name);

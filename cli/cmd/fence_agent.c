@@ -13,7 +13,7 @@
 #define DEADLINE_MS 30000
 #define KNOWN_MAX   256
 
-/* ---- reading ---- */
+/* ---- parsing metadata ---- */
 
 static xmlNode *child(xmlNode *of, const char *name)
 {
@@ -25,7 +25,7 @@ static xmlNode *child(xmlNode *of, const char *name)
     return NULL;
 }
 
-/* Takes the text over; blanks of all kinds become one. */
+/* Stores `text` under `key` with its whitespace collapsed, unless it is empty. Frees `text`. */
 static void add(struct json_object *o, const char *key, xmlChar *text)
 {
     char *to = (char *)text;
@@ -108,9 +108,9 @@ struct json_object *fence_agent_read(const char *metadata)
     return o;
 }
 
-/* ---- asking ---- */
+/* ---- querying this host's agents ---- */
 
-/* OCF's resource agents describe themselves in the same way. */
+/* OCF resource agents have metadata in the same format as fence agents. */
 static bool is_ocf(const char *agent)
 {
     return agent != NULL && strncmp(agent, "ocf:", 4) == 0;
@@ -134,7 +134,7 @@ struct json_object *fence_agent_ask(const char *agent, struct err *err)
         read = fence_agent_read(out_text(answer, "metadata"));
         if (read == NULL) {
             (void)err_set(err, RC_FAILED, "agent '%.63s' returned invalid metadata", agent);
-        } else { /* an agent of several names says only one of them */
+        } else { /* an agent with aliases reports only one of its names */
             put_text(read, "agent", agent);
         }
     }
@@ -177,7 +177,7 @@ bool fence_agent_suggest(const char *agent, struct err *err)
     return near != NULL;
 }
 
-/* ---- checking ---- */
+/* ---- checking parameters ---- */
 
 static struct json_object *find(struct json_object *parameters, const char *name, size_t len)
 {
@@ -238,7 +238,7 @@ static bool is_truth(const char *value)
     return false;
 }
 
-/* What it says is not the value, which may be a secret. */
+/* The error never quotes the value, which may be a secret. */
 static int check_value(struct json_object *parameter, const char *key, const char *value, struct err *err)
 {
     struct json_object *choices = out_get(parameter, "choices");
@@ -257,7 +257,7 @@ static int check_value(struct json_object *parameter, const char *key, const cha
     return RC_OK;
 }
 
-/* Under its name or the older one, for all nodes or for one. */
+/* Whether the parameter is set under its current or its obsolete name, for all nodes or for one node. */
 static bool is_given(struct json_object *pairs, struct json_object *parameter)
 {
     JSON_EACH(pairs, it)

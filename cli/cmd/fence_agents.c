@@ -1,4 +1,4 @@
-/* fence_agents.c - which kinds of fence devices there are, and what each has to be told. */
+/* fence_agents.c - `fence agents` and `fence describe`: list the fence agents and their parameters. */
 #include "cli.h"
 #include "request/client.h"
 #include "fence_agent.h"
@@ -29,7 +29,7 @@ static int run_agents(struct cli *c)
     return 0;
 }
 
-/* What clusterd sets by itself, what an older name says as well, and what is about the agent's own output. */
+/* Whether to hide a parameter: clusterd sets it, it is deprecated, or it only controls the agent's output. */
 static bool is_noise(struct json_object *parameter)
 {
     static const char *const names[] = {"action",  "debug_file",    "help",   "quiet",

@@ -1,4 +1,4 @@
-/* load.c - the measured load, and balancing it. */
+/* load.c - the commands `load` and `balance`: show the measured load, and balance it. */
 #include "load.h"
 
 #include "request/client.h"
@@ -39,7 +39,7 @@ void load_print(struct json_object *vm_or_node)
     }
 }
 
-/* first: the title of the first column, which has each row's name or time. */
+/* `first` is the title of the first column, which shows each row's name or time. */
 static void print_table(const char *first, struct json_object *rows)
 {
     struct json_object *sample = json_object_array_get_idx(rows, 0);

@@ -1,4 +1,4 @@
-/* metrics.c - what Prometheus collects of this node. */
+/* metrics.c - the command `metrics`, which prints this node's metrics for Prometheus. */
 #include "cli.h"
 #include "request/client.h"
 #include "view/metrics.h"
@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Known here alone: whether clusterd answers. It stands first. */
+/* Builds the metric clusterd_up. clusterctl adds it, because a daemon that is down cannot report it. */
 static struct json_object *up_family(bool up)
 {
     struct json_object *f =
@@ -26,7 +26,8 @@ static struct json_object *up_family(bool up)
     return f;
 }
 
-/* {"metrics": […]} of the answer; NULL: there was none. */
+/* Returns {"metrics": […]}: clusterd_up, then the daemon's metrics. `answer` is NULL if the daemon did not
+ * reply. */
 static struct json_object *document(struct json_object *answer)
 {
     struct json_object *o = json_object_new_object(), *list = json_object_new_array();
@@ -40,7 +41,7 @@ static struct json_object *document(struct json_object *answer)
     return o;
 }
 
-/* In one piece: who reads the file sees the old one or the new one, and may be anybody. */
+/* Replaces the file atomically, so that a reader never sees a partial file. The file is world-readable. */
 static int write_file(struct cli *c, const char *path, struct json_object *families)
 {
     char *fresh = NULL;
@@ -82,7 +83,7 @@ static int run_metrics(struct cli *c)
         metrics_write(stdout, out_get(o, "metrics"));
         written = fflush(stdout) == 0 ? 0 : RC_IO;
     }
-    if (rc != 0) { /* said beside the document, which is whole all the same */
+    if (rc != 0) { /* the document is still valid, so report the error separately */
         (void)fprintf(stderr, "clusterctl: %s\n", err.msg);
         return rc;
     }

@@ -1,4 +1,4 @@
-/* network.c - networks with roles. */
+/* network.c - the `network` commands, which manage the cluster's networks and their roles. */
 #include <stdio.h>
 #include <string.h>
 
@@ -8,7 +8,7 @@
 #include "output/output.h"
 #include "request/query.h"
 
-/* "node1, node2 (down)": the nodes that have it, or lack it. */
+/* Lists the nodes that have the network (`there`) or lack it, such as "node1, node2 (down)". */
 static const char *names(struct json_object *nodes, bool there, char *out, size_t size)
 {
     size_t len = 0;

@@ -12,7 +12,8 @@
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
-/* From a terminal: one line, without echo. Owned by the caller; NULL: the error is printed. */
+/* Reads one line from the terminal without echo. The caller frees the result. Returns NULL after printing
+ * an error. */
 static char *ask(struct cli *c, const char *key, size_t *len)
 {
     char prompt[160], *typed, *text;
@@ -28,7 +29,8 @@ static char *ask(struct cli *c, const char *key, size_t *len)
     return text;
 }
 
-/* The value is the file's only line. No error quotes it. */
+/* Reads a value from a file that must contain exactly one line. Errors never quote the value, which may be
+ * a secret. */
 static int read_value(struct cli *c, const char *key, const char *path, struct json_object *pairs)
 {
     size_t len = 0, skip, line;

@@ -6,8 +6,8 @@
 
 #include "cli.h"
 
-/* The KEY=VALUE arguments after the name, and each --from-file KEY=FILE, as an object (owned by the caller).
- * 0, or the code of the printed error. */
+/* Collects the KEY=VALUE arguments after the name, and each --from-file KEY=FILE, in the object *pairs
+ * (owned by the caller). Returns 0, or the code of the printed error. */
 int parameters_read(struct cli *c, struct json_object **pairs);
 
 #endif

@@ -1,4 +1,4 @@
-/* replica.c - copies of VMs at another site. */
+/* replica.c - the `replica` commands that list and configure the replication of VMs to another site. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -17,7 +17,7 @@
 
 /* ---- list and show ---- */
 
-/* Since a moment in milliseconds since 1970; 0: there was none. */
+/* Formats the time elapsed since `moment_ms` (milliseconds since 1970). Returns "-" if that is 0. */
 static struct unit_text age(int64_t moment_ms)
 {
     struct timespec now;
@@ -28,7 +28,7 @@ static struct unit_text age(int64_t moment_ms)
     return moment_ms > 0 ? duration_text(ms > 0 ? ms : 0) : (struct unit_text){"-"};
 }
 
-/* Its first copy is to begin later. */
+/* Whether the replica's initial copy is scheduled for a later time. */
 static bool is_planned(struct json_object *o)
 {
     return !out_is_null(o, "begins") && out_time_ms(out_text(o, "begins")) > (int64_t)time(NULL) * 1000;
@@ -48,7 +48,7 @@ static void print_sent(struct json_object *list)
     table_cell(t, "DETAILS");
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i), *figures = out_get(o, "figures");
-        const char *state = out_text(o, "state"); /* a new one has all to send, and has not looked yet */
+        const char *state = out_text(o, "state"); /* a new replica has not measured its pending data yet */
         bool sends = figures != NULL && strcmp(state, "taken-over") != 0 && strcmp(state, "new") != 0;
 
         table_cell(t, "%s", out_text(o, "vm"));
@@ -67,7 +67,7 @@ static void print_sent(struct json_object *list)
     table_print(t, 0);
 }
 
-/* The moment of the newest point. */
+/* Returns the time of the newest recovery point, or 0 if there is none. */
 static int64_t newest_ms(struct json_object *points)
 {
     return out_length(points) == 0
@@ -75,7 +75,7 @@ static int64_t newest_ms(struct json_object *points)
                : out_int(json_object_array_get_idx(points, out_length(points) - 1), "time_ms");
 }
 
-/* Why its copy did not come up the last time, or could not be tried. */
+/* Returns why the replica's last boot test failed or could not run, or "". */
 static const char *unproven(struct json_object *replica)
 {
     struct json_object *proof = out_get(replica, "proof");
@@ -177,7 +177,7 @@ static void print_show(struct json_object *o)
     print_figures(out_get(o, "figures"));
 }
 
-/* Of a VM of another site. */
+/* Prints `replica show` for a replica that this site receives. */
 static void print_show_received(struct json_object *o)
 {
     struct json_object *proof = out_get(o, "proof"), *points = out_get(o, "points");
@@ -201,7 +201,7 @@ static void print_show_received(struct json_object *o)
     printf("  directory    %s\n", out_text(o, "folder"));
 }
 
-/* 0 where there is one; RC_NOT_FOUND: nothing was printed. */
+/* Shows the named VM's received replica. Returns 0, or RC_NOT_FOUND without printing anything. */
 static int show_received(struct cli *c)
 {
     struct json_object *sites = NULL, *received, *found = NULL;
@@ -245,7 +245,7 @@ static int run_show(struct cli *c)
     return rc;
 }
 
-/* ---- what changes something ---- */
+/* ---- commands that change a replica ---- */
 
 static int change(struct cli *c, const char *command, struct json_object *args, const char *what,
                   const char *text)
@@ -267,7 +267,8 @@ static int fill_address(struct cli *c, struct json_object *args)
     return 0;
 }
 
-/* How it is kept, as far as the options say. 0, or the code of the printed error. */
+/* Adds the replication options from the command line to `args`. Returns 0, or the code of the printed
+ * error. */
 static int fill_how(struct cli *c, struct json_object *args)
 {
     char hours[RATE_HOURS_SIZE];

@@ -1,5 +1,7 @@
-/* seed.c - what this site has of a VM, for the first copy of its replica: disks that were carried here,
- * or those with which the VM ran here. */
+/*
+ * seed.c - `replica seed` and `replica receive`: base a replica's initial copy on disks that this site
+ * already has. These are images that were brought here, or the disks with which the VM ran here.
+ */
 #include <string.h>
 
 #include "cli.h"
@@ -8,10 +10,10 @@
 #include "request/query.h"
 #include "replica/received.h"
 
-#define SEED_MS 172800000 /* large disks, from slow ones */
+#define SEED_MS 172800000 /* two days, for copying large disks from slow media */
 
-/* Where the only replica of that name is: 0 and *folder, owned by the caller; or the code of the printed
- * error. */
+/* Finds the directory of the only replica with the given name. Returns 0 and sets *folder (owned by the
+ * caller), or returns the code of the printed error. */
 static int find_folder(struct cli *c, struct json_object **folder)
 {
     struct json_object *sites = NULL, *received, *found = NULL;
@@ -80,7 +82,8 @@ static int run_seed(struct cli *c)
     return rc;
 }
 
-/* A replica that is written while the VM runs from it would be lost, and the VM with it. */
+/* Refuses if the VM still exists in this cluster. Receiving into a replica that the VM runs from would
+ * destroy both. */
 static int check_gone(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL;

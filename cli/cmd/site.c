@@ -1,4 +1,4 @@
-/* site.c - other clusters, to which VMs are replicated. */
+/* site.c - the `site` commands, which manage the other clusters that take part in replication. */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,7 +11,7 @@
 #include "request/query.h"
 
 #define KEY_MS       20000
-#define FINGERPRINT  64 /* digits of a key that are the authority; a '-' and the secret follow */
+#define FINGERPRINT  64 /* a key is the CA's fingerprint of this length, '-', and the secret */
 #define DEFAULT_PORT 5414
 
 static void print_list(struct json_object *document)
@@ -45,7 +45,7 @@ static int run_list(struct cli *c)
 
 /* ---- accept ---- */
 
-/* What lets the port through, by the firewall that this host has. */
+/* Prints how to open the port in this host's firewall. */
 static void print_firewall(struct json_object *firewalls, int port)
 {
     if (out_has(firewalls, "firewalld")) {
@@ -66,7 +66,7 @@ static void print_firewall(struct json_object *firewalls, int port)
     }
 }
 
-/* "10.0.0.1,10.0.0.2", with the port where it is not the usual one. */
+/* Writes a list such as "10.0.0.1,10.0.0.2". Adds the port to each address unless it is the default. */
 static void join_addresses(struct json_object *here, char *out, size_t size)
 {
     struct json_object *list = out_get(here, "addresses");
@@ -86,7 +86,8 @@ static void join_addresses(struct json_object *here, char *out, size_t size)
     }
 }
 
-/* key: {"authority", "secret", "firewalls"}; secret: false for a site that is known already. */
+/* `key` is {"authority", "secret", "firewalls"}. `secret` is false for a site that is already paired and
+ * needs no key. */
 static void print_accepted(struct cli *c, struct json_object *here, struct json_object *key, bool secret)
 {
     char addresses[1024], text[160] = "";
@@ -109,7 +110,7 @@ static void print_accepted(struct cli *c, struct json_object *here, struct json_
     }
 }
 
-/* Whether it has shown its authority already: then it needs no key. */
+/* Whether the site's CA is already known, in which case the site needs no key. */
 static bool is_known(struct json_object *sites, const char *name)
 {
     for (size_t i = 0; i < out_length(sites); i++) {

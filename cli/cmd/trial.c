@@ -1,4 +1,4 @@
-/* trial.c - a replica is tried: a copy of it runs, cut off from all networks (H3). */
+/* trial.c - `replica test`: boots a test copy of a replica, by default without any network (H3). */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,9 +9,9 @@
 #include "request/query.h"
 #include "replica/received.h"
 
-#define COPY_MS 1800000 /* what has come and is not in the images yet is brought there first */
+#define COPY_MS 1800000 /* includes applying received data that is not in the images yet */
 
-/* Beside the replicas, on their volume. */
+/* Writes the test copy's directory, which is on the replica's volume, next to the directory `replicas`. */
 static void copy_folder(struct json_object *replica, const char *name, char *out, size_t size)
 {
     const char *folder = out_text(replica, "folder"), *end = strstr(folder, "/replicas/");

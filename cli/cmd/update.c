@@ -20,10 +20,10 @@
 
 struct update {
     struct cli *c;
-    int64_t list;                 /* identifies the hosts' lists of packages */
+    int64_t list;                 /* ID that the hosts store their package lists under */
     int64_t start_ms, until_ms;   /* wall clock; until_ms is 0 without a window */
     struct json_object *plan;     /* owned */
-    struct json_object *packages; /* owned; each host's answer, by its name */
+    struct json_object *packages; /* owned; each host's reply, keyed by host name */
 };
 
 static int read_times(struct update *u)
@@ -47,7 +47,7 @@ static void put_list(struct json_object *args, const char *key, struct json_obje
     json_object_put(list);
 }
 
-/* The hosts that an update would not change. */
+/* Returns the hosts that an update would not change. */
 static struct json_object *idle_hosts(const struct update *u)
 {
     const char *reboot = cli_flag(u->c, "reboot") ? cli_value(u->c, "reboot") : "auto";
@@ -112,7 +112,7 @@ static int get_plan(struct update *u)
     return rc;
 }
 
-/* The cluster would wake them too, but only a running host can list its packages. */
+/* Wakes the sleeping hosts. The update would wake them too, but only a running host can list its packages. */
 static int wake_hosts(const struct update *u)
 {
     struct json_object *hosts = out_get(u->plan, "hosts");
@@ -140,7 +140,8 @@ static int wake_hosts(const struct update *u)
     return rc;
 }
 
-/* Asks the hosts that have not answered yet. Returns how many are still at work. */
+/* Requests the package list from each host that has not delivered it. Returns how many hosts are still
+ * working on it. */
 static unsigned ask_round(const struct update *u, struct errs *all)
 {
     struct json_object *hosts = out_get(u->plan, "hosts");
@@ -155,7 +156,7 @@ static unsigned ask_round(const struct update *u, struct errs *all)
             request = client_args("program", cli_value(u->c, "run"), NULL);
             put_int(request, "list", u->list);
             put_bool(request, "dry_run", cli_flag(u->c, "dry-run"));
-            put_bool(request, "replay", i + 1 == out_length(hosts)); /* all have the same journal */
+            put_bool(request, "replay", i + 1 == out_length(hosts)); /* one replay is enough */
             asked[n++] = (struct asked){.host = name, .way = ASK_CLUSTER, .request = request};
         }
     }
@@ -191,7 +192,7 @@ static int list_packages(const struct update *u)
     return all.n > 0 ? cli_fail_errs(u->c, &all, "cannot plan the update") : 0;
 }
 
-/* The VMs whose row has this flag; the caller owns the list. */
+/* Returns the VMs whose entry in the plan has this flag. The caller owns the list. */
 static struct json_object *vms_with(const struct update *u, const char *flag)
 {
     struct json_object *moves = out_get(u->plan, "moves"), *list = json_object_new_array();
@@ -206,7 +207,8 @@ static struct json_object *vms_with(const struct update *u, const char *flag)
     return list;
 }
 
-/* A scheduled update checks the cluster when it starts. */
+/* Whether the cluster's state prevents the update. A scheduled update (--at) is checked only when it
+ * starts. */
 static bool has_obstacle(const struct update *u)
 {
     return !out_is_null(u->plan, "obstacle") && !cli_flag(u->c, "at");

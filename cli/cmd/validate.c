@@ -1,4 +1,4 @@
-/* validate.c - tests of hosts, before they are a cluster and at any time after. */
+/* validate.c - the command `validate`, which tests hosts before or after they form a cluster. */
 #include "cli.h"
 #include "output/output.h"
 #include "validate/report.h"
@@ -18,7 +18,7 @@ static int report(struct cli *c, const struct validation *v)
     return rc != 0 ? rc : findings_verdict(&v->findings) == FAILED ? RC_FAILED : 0;
 }
 
-/* --timing: no network is tried, and one topic judged. */
+/* Implements --timing, which skips the network probes and checks only the topic "timing". */
 static int run_timing(struct cli *c)
 {
     struct validation v;

@@ -1,4 +1,4 @@
-/* vm_add.c - a VM becomes highly available: from a file, or from the libvirt that has it. */
+/* vm_add.c - `vm add`: makes a VM highly available, using domain XML from a file or from a host's libvirt. */
 #include "cli.h"
 #include "request/client.h"
 #include "config/model.h"
@@ -26,28 +26,28 @@
 #define TAKE_OVER_MS 10000
 #define LOOK_MS      20
 
-/* What is to be added. */
+/* The VM being added. */
 struct addition {
     char *xml; /* owned */
     size_t len;
-    char name[NAME_SIZE];       /* once it was looked at */
-    bool runs;                  /* it is the XML of a VM that runs */
-    bool install;               /* the first of its two documents is for the first start */
-    char why_not[512];          /* … or why not; empty: there is one document */
-    struct errs seen;           /* what is in the way, as far as this host knows */
-    struct errs qemu_disks;     /* refusals that the daemon does not make */
-    struct buf old;             /* of one that comes from another host: its disks there, a path a line */
-    char uuid[40], host[40];    /* … its own, and that host's */
-    struct json_object *survey; /* owned; external_prepare_arrival() */
+    char name[NAME_SIZE];       /* set by look_at() */
+    bool runs;                  /* the XML describes a running VM */
+    bool install;               /* the first of two XML documents is for the installation */
+    char why_not[512];          /* why the installation is skipped; "" if there is only one document */
+    struct errs seen;           /* problems found locally, without the daemon */
+    struct errs qemu_disks;     /* problems that the daemon does not check for */
+    struct buf old;             /* imported VM: paths of its disks on the source host, one per line */
+    char uuid[40], host[40];    /* imported VM: its UUID, and the source host's UUID */
+    struct json_object *survey; /* owned; from external_prepare_arrival() */
 };
 
-/* It comes from a host outside of the cluster. */
+/* Whether the VM is imported from an external host. */
 static bool arrives(struct cli *c)
 {
     return cli_flag(c, "from") && libvirt_is_uri(cli_value(c, "from"));
 }
 
-/* Its own images there; what lies below them may be other VMs', too. */
+/* Records the VM's own images on the source host. Skips backing files, because other VMs may share them. */
 static void note_disks(struct addition *a, const struct domain *d)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
@@ -62,7 +62,7 @@ static void note_disks(struct addition *a, const struct domain *d)
     buf_u8(&a->old, 0);
 }
 
-/* What it is without the cluster. False: it is no XML. */
+/* Parses and checks the domain XML locally, without the daemon. Returns false if the text is not XML. */
 static bool look_at(struct cli *c, struct addition *a)
 {
     const struct admission in = {.name = cli_value(c, "name"),
@@ -84,7 +84,7 @@ static bool look_at(struct cli *c, struct addition *a)
     }
     memcpy(a->name, d->name, NAME_SIZE);
     a->runs = d->runs;
-    if (arrives(c)) { /* its paths and networks are that host's: the daemon judges what becomes of them */
+    if (arrives(c)) { /* its paths and networks will change, so only the daemon can check them */
         memset(&a->seen, 0, sizeof a->seen);
         memcpy(a->uuid, d->domain.uuid, sizeof a->uuid);
         note_disks(a, &d->domain);
@@ -95,8 +95,8 @@ static bool look_at(struct cli *c, struct addition *a)
     return is_xml;
 }
 
-/* The daemon's word counts, for it knows the volumes and the other VMs. Where it has none, the file's faults
- * are told all the same. */
+/* Prints why the VM was not added. The daemon's errors take precedence, because it knows the volumes and
+ * the other VMs. If the daemon did not check the XML, prints the problems found locally. */
 static int refuse_add(struct cli *c, const struct addition *a, const struct err *err,
                       struct json_object *causes)
 {
@@ -145,7 +145,7 @@ static int check_options(struct cli *c)
     return 0;
 }
 
-/* What only counts for one that comes from a host outside of the cluster. */
+/* Adds the request members that apply only to an import from an external host. */
 static int add_arrival(struct cli *c, const struct addition *a, struct json_object *args)
 {
     struct json_object *shared = get_typed(a->survey, "shared", json_type_object);
@@ -172,8 +172,8 @@ static int add_arrival(struct cli *c, const struct addition *a, struct json_obje
 }
 
 /*
- * The VM as it is now, owned by the caller; NULL: the daemon does not say. One that runs is waited for until
- * the cluster has taken it over, and compared it with its definition.
+ * Returns the VM's current description (owned by the caller), or NULL if the query fails. For a running
+ * VM, first waits until the cluster has taken the VM over and compared it with its definition.
  */
 static struct json_object *see(struct cli *c, const struct addition *a)
 {
@@ -235,8 +235,9 @@ static void say_stays(struct cli *c, const struct addition *a, const char *disks
              a->name, out_clean(why), cli_value(c, "from"));
 }
 
-/* D3: that host's copies go only once the daemon has said, from what is committed, that the VM is the
- * cluster's and runs: that host has forgotten it then, and its disks there grow old. */
+/* Deletes the VM's old disks on the source host, but only after the daemon reports, from committed state,
+ * that the VM runs in this cluster (D3). The source host has then undefined the VM, and the old disks are
+ * outdated. */
 static void end_old_disks(struct cli *c, const struct addition *a)
 {
     const char *disks = (const char *)a->old.data;
@@ -273,7 +274,7 @@ static void end_old_disks(struct cli *c, const struct addition *a)
     json_object_put(vm);
 }
 
-/* An image that may be shared is never deleted, even if it was copied. */
+/* Lists the images that were kept. An image that may be shared is never deleted, even if it was copied. */
 static void say_shared(struct cli *c, const struct addition *a)
 {
     struct json_object *keep = out_get(a->survey, "keep");
@@ -284,7 +285,7 @@ static void say_shared(struct cli *c, const struct addition *a)
     }
 }
 
-/* What became of it, and of its start. */
+/* Prints the result of the add, and waits for the VM's start or import. */
 static int finish_add(struct cli *c, const struct addition *a, struct json_object *answer)
 {
     struct json_object *extra = json_object_new_object(), *adapted = out_get(answer, "adapted"),
@@ -368,7 +369,8 @@ static int check_file(struct cli *c, const char *path)
     return cli_refuse(c, RC_BAD_INPUT, hint, "'%s' is a disk image, not a domain XML file", path);
 }
 
-/* A file, or what libvirt has on a node. 0, or the error's code, which is printed. */
+/* Reads the domain XML from a file, or from the libvirt that --from names. Returns 0, or the code of the
+ * printed error. */
 static int read_domain(struct cli *c, struct addition *a)
 {
     const char *node = cli_value(c, "from");
@@ -383,7 +385,8 @@ static int read_domain(struct cli *c, struct addition *a)
     return a->xml != NULL ? 0 : RC_BAD_INPUT;
 }
 
-/* D10: one that runs already, or brings its disks along, has no older image to start from. */
+/* Asks for confirmation if the VM might start from an outdated image (D10). That cannot happen to a VM
+ * that is already running or is imported with its disks. */
 static int confirm_images(struct cli *c, const struct addition *a, struct json_object *args)
 {
     AUTO_JSON struct json_object *reasons =

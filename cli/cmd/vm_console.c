@@ -1,4 +1,4 @@
-/* vm_console.c - a VM's serial console, wherever it runs. */
+/* vm_console.c - `vm console`: opens a VM's serial console, on whichever node the VM runs. */
 #include "cli.h"
 #include "request/client.h"
 #include "host/libvirt.h"
@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define MOVED_MS 10000 /* until the cluster knows where a VM that has just left is */
+#define MOVED_MS 10000 /* time for the cluster to record a migrated VM's new node */
 #define LOOK_MS  200
 
 extern char **environ;
@@ -31,7 +31,7 @@ static int get_vm(struct cli *c, struct json_object **vm)
     return query_get(c, "vm show", args, vm, what);
 }
 
-/* virsh can open a console that is a terminal of the VM's host. */
+/* Whether the VM has a console or serial port of type pty, which virsh needs. */
 static bool has_console(const char *xml)
 {
     static const char *const names[] = {"console", "serial"};
@@ -39,7 +39,7 @@ static bool has_console(const char *xml)
     bool has = false;
 
     if (domain_load(xml, strlen(xml), "its definition", &d, NULL) != 0) {
-        return true; /* let virsh say it */
+        return true; /* let virsh report the problem */
     }
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const xmlNode *devices = xml_child(xmlDocGetRootElement(d.tree), "devices", true);
@@ -77,7 +77,8 @@ static int check(struct cli *c, struct json_object *vm)
     return 0;
 }
 
-/* Ctrl-C is the guest's. 0, or the error printed. */
+/* Runs `virsh console`, ignoring Ctrl-C, which belongs to the guest. Returns 0, or the code of the printed
+ * error. */
 static int run_virsh(struct cli *c, const char *uri, const char *uuid)
 {
     const char *argv[] = {"virsh", "-q", "-c", uri, "console", uuid, cli_flag(c, "force") ? "--force" : NULL,
@@ -96,10 +97,10 @@ static int run_virsh(struct cli *c, const char *uri, const char *uuid)
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
     }
     (void)sigaction(SIGINT, &old, NULL);
-    return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : RC_FAILED; /* it has said why */
+    return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : RC_FAILED; /* virsh printed the error */
 }
 
-/* The connection has ended: did the VM go on elsewhere? */
+/* After the console has closed, reports whether the VM stopped or moved to another node. */
 static void say_where(struct cli *c, const char *node)
 {
     struct json_object *vm = NULL;

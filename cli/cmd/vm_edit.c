@@ -1,4 +1,4 @@
-/* vm_edit.c - a VM's settings and its definition are changed, also while it runs. */
+/* vm_edit.c - `vm set` and `vm edit`: change a VM's settings and definition, also while the VM runs. */
 #include "cli.h"
 #include "request/client.h"
 #include "config/model.h"
@@ -22,9 +22,9 @@
 #define SETTLE_TRIES 20
 #define SETTLE_MS    100
 
-/* ---- what has changed ---- */
+/* ---- reporting the changes ---- */
 
-/* The VM (owned by the caller) with its definition; an error is printed. */
+/* Fetches the VM and its definition into *vm (owned by the caller). Prints the error on failure. */
 static int get_vm(struct cli *c, struct json_object **vm)
 {
     struct json_object *args = client_args("vm", c->arg[0], NULL);
@@ -35,7 +35,8 @@ static int get_vm(struct cli *c, struct json_object **vm)
     return query_get(c, "vm show", args, vm, what);
 }
 
-/* The same once its next definition has followed what was changed in the running VM. */
+/* Like get_vm(), but waits briefly until the VM's pending definition includes the changes made to the
+ * running VM. */
 static int get_settled(struct cli *c, struct json_object **vm)
 {
     int rc = get_vm(c, vm);
@@ -49,7 +50,8 @@ static int get_settled(struct cli *c, struct json_object **vm)
     return rc;
 }
 
-/* What it will have at its next start. Not out_text(): that masks carriage returns and other controls. */
+/* Returns the definition for the VM's next start. Avoids out_text(), which masks carriage returns and
+ * other control characters. */
 static const char *newest(struct json_object *vm)
 {
     const char *xml = get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml");
@@ -57,7 +59,8 @@ static const char *newest(struct json_object *vm)
     return xml != NULL ? xml : "";
 }
 
-/* all: owned by the caller, as are a and b, from whose trees it has borrowed. False: one is no domain. */
+/* Compares two definitions. The caller frees *all, `a` and `b`; *all points into the trees of `a` and `b`.
+ * Returns false if a text is not valid domain XML. */
 static bool compare(const char *was, const char *is, struct domain *a, struct domain *b,
                     struct domain_changes **all)
 {
@@ -76,7 +79,7 @@ static bool compare(const char *was, const char *is, struct domain *a, struct do
     return read;
 }
 
-/* A line for each change, with when it comes. */
+/* Prints one line per change, saying whether it applies now or at the next cold start. */
 static void print_changes(const char *name, struct json_object *was, struct json_object *vm, bool runs)
 {
     const char *next = out_is_null(vm, "next") ? NULL : out_text(vm, "next");
@@ -102,7 +105,7 @@ static void print_changes(const char *name, struct json_object *was, struct json
     free(all);
 }
 
-/* The VM as `vm show` has it, for programs, after a command that began no operation. */
+/* Prints the VM's `vm show` document as JSON or XML, after a command that began no operation. */
 static int print_vm(struct cli *c)
 {
     struct json_object *document = json_object_new_object(), *vm;
@@ -116,7 +119,7 @@ static int print_vm(struct cli *c)
     return rc;
 }
 
-/* What the running VM has of it, once its node has done what it can. */
+/* Waits for the operation that applies the changes to the running VM. */
 static int wait_for(struct cli *c, struct json_object *answer)
 {
     struct json_object *adapted = out_get(answer, "adapted"), *extra = json_object_new_object();
@@ -133,7 +136,8 @@ static int wait_for(struct cli *c, struct json_object *answer)
     return rc;
 }
 
-/* answer: the command's. was: the VM as it was before. */
+/* Reports the result. `answer` is the daemon's reply to the command, and `was` is the VM before the
+ * change. */
 static int finish(struct cli *c, struct json_object *was, struct json_object *answer)
 {
     struct json_object *adapted = out_get(answer, "adapted"), *vm;
@@ -188,7 +192,8 @@ static int run_set(struct cli *c)
 
 /* ---- vm edit ---- */
 
-/* S7: the old image of a disk lacks what was written since; two that were mixed up lack more. */
+/* Asks for confirmation before a disk's image is replaced, because an older or mixed-up image lacks the
+ * guest's latest writes (S7). */
 static int confirm_images(struct cli *c, const char *was, const char *is)
 {
     struct domain_changes *all;
@@ -225,7 +230,8 @@ static int check_qemu_disks(struct cli *c, const char *was, const char *is)
     return cli_fail_errs(c, &all, "cannot change VM '%.64s'", c->arg[0]);
 }
 
-/* *taken: the cluster has it, whatever becomes of the running VM. */
+/* Sends the new definition. Sets *taken if the cluster accepted it, even if updating the running VM then
+ * fails. */
 static int send_edit(struct cli *c, struct json_object *vm, const char *xml, size_t len, bool *taken)
 {
     const char *was = newest(vm);
@@ -262,7 +268,7 @@ static int unchanged(struct cli *c, struct json_object *vm)
     return 0;
 }
 
-/* What is in the file becomes the definition. *taken: nothing is left to do with it. */
+/* Makes the file's XML the VM's definition. Sets *taken if the file was accepted or has no changes. */
 static int edit_file(struct cli *c, struct json_object *vm, const char *path, bool *taken)
 {
     size_t len;
@@ -279,7 +285,8 @@ static int edit_file(struct cli *c, struct json_object *vm, const char *path, bo
     return rc;
 }
 
-/* Whether somebody wants to have another go at what was refused: not where somebody else was faster. */
+/* Asks whether to edit the refused XML again. Returns false without asking if someone else changed the
+ * definition meanwhile. */
 static bool again(struct cli *c, struct json_object *vm)
 {
     struct json_object *now = NULL;

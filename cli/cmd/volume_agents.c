@@ -7,7 +7,7 @@
 #include "fence_agent.h"
 #include "output/output.h"
 
-/* By what the agent says of itself on this host. */
+/* Checks one agent's parameters against the metadata of the agent installed on this host. */
 static void check_agent(struct cli *c, const char *name, struct json_object *pairs, struct errs *wrong)
 {
     struct err err = ERR_INIT;
@@ -18,12 +18,12 @@ static void check_agent(struct cli *c, const char *name, struct json_object *pai
         if (fence_agent_suggest(name, &err)) {
             *errs_next(wrong) = err;
             (void)errs_keep(wrong, RC_USAGE);
-        } else if (err.rc == RC_NOT_FOUND) { /* the nodes may have it */
+        } else if (err.rc == RC_NOT_FOUND) { /* other nodes may have the agent */
             cli_note(c, "%s, so the agent's parameters were not checked (%s)", err.msg, err.hint);
         }
         return;
     }
-    /* The volume has its own place, and says it to the agent. */
+    /* The cluster passes the volume's mount point as `directory`, so that parameter is not missing. */
     put_text(pairs, "directory", "/");
     fence_agent_check(agent, pairs, wrong, &odd);
     for (unsigned i = 0; i < odd.n && wrong->n == 0; i++) {
@@ -46,7 +46,7 @@ int volume_agents_check(struct cli *c, struct json_object *words)
         const char *value = word != NULL ? strchr(word, '=') : NULL;
         char key[128];
 
-        if (word != NULL && !ocf_agents_is_name(word)) { /* what is neither, the daemon refuses */
+        if (word != NULL && !ocf_agents_is_name(word)) { /* the daemon refuses a word that is not KEY=VALUE */
             (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(word, "="), word);
             put_text(pairs, key, value != NULL ? value + 1 : "");
             continue;

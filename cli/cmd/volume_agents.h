@@ -1,14 +1,14 @@
 /*
- * volume_agents.h - the OCF agents of a volume that one node mounts at a time, and what they say of their
- * parameters.
+ * volume_agents.h - checks the parameters of an exclusive volume's OCF agents against the agents'
+ * metadata.
  */
 #ifndef CLI_VOLUME_AGENTS_H
 #define CLI_VOLUME_AGENTS_H
 
 #include "cli.h"
 
-/* words: a text for each agent's name and, behind it, for each of its parameters. 0, or the printed error's
- * code. */
+/* `words` lists each agent's name, followed by its KEY=VALUE parameters. Returns 0, or the code of the
+ * printed error. */
 int volume_agents_check(struct cli *c, struct json_object *words);
 
 #endif

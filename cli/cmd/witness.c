@@ -1,4 +1,4 @@
-/* witness.c - the disk witness: where it is, and that it has its vote. */
+/* witness.c - `quorum witness`: shows, adds and removes the disk witness. */
 #include "cli.h"
 #include "request/client.h"
 #include "output/output.h"
@@ -10,7 +10,7 @@
 
 #define POLL_MS    250
 #define WAIT_MS    30000
-#define PROBLEM_MS 5000 /* what lasts so long does not pass by itself */
+#define PROBLEM_MS 5000 /* a problem that lasts this long is not transient */
 
 static const char *place(struct json_object *w)
 {
@@ -59,7 +59,7 @@ static void print_alone(struct json_object *q)
     }
 }
 
-/* With --json and --xml the whole of `quorum`. */
+/* With --json or --xml, prints the whole `quorum` document. */
 static int show(struct cli *c)
 {
     return query_print(c, "quorum", NULL, NULL, print_alone, "show the witness");
@@ -67,7 +67,7 @@ static int show(struct cli *c)
 
 /* ---- add ---- */
 
-/* Why it has no vote: what the journal of this node says, or what is generally so. */
+/* Reports why the witness has no vote: the problem that this node sees, or else a general reason. */
 static int no_vote(struct cli *c, struct json_object *w, int rc)
 {
     return cli_refuse(c, rc,

@@ -1,15 +1,13 @@
-/*
- * witness.h - the disk witness, as people see it.
- */
+/* witness.h - prints the state of the disk witness, and checks its location. */
 #ifndef CLI_WITNESS_H
 #define CLI_WITNESS_H
 
 #include "cli.h"
 
-/* cmd/witness.c: a line or two about the member "witness" of `quorum`. */
+/* Prints the member "witness" of the `quorum` reply in one or two lines (witness.c). */
 void witness_print(struct json_object *witness);
-/* witness_place.c: asks all nodes what a volume or device is for them. 0, or it is refused, with the error
- * printed: it lies on a node (A12), or the nodes have different disks there. */
+/* Has all nodes inspect a volume or device (witness_place.c). Refuses a location that a cluster node hosts
+ * (A12), or that is not the same disk on all nodes. Returns 0, or the code of the printed error. */
 int witness_check_place(struct cli *c, const char *where);
 
 #endif

@@ -1,7 +1,9 @@
 /*
- * witness_place.c - whether a place for the disk witness lies outside of the nodes (A12), by what they say of
- * it. What cannot be seen is not refused: a disk that is another one on another node is found by the journal
- * as well, which marks its own.
+ * witness_place.c - checks from the nodes' reports that the witness's storage is independent of the nodes
+ * (A12).
+ *
+ * A node that does not report causes no refusal. The journal marks its witness disk, so it also detects a
+ * node that sees a different disk.
  */
 #include "host/ask.h"
 #include "config/model.h"
@@ -16,7 +18,7 @@
 #define ASK_MS 20000
 
 struct place {
-    const char *where; /* as it was typed */
+    const char *where; /* the volume or device from the command line */
     struct asked *asked;
     unsigned n;
 };
