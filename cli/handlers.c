@@ -1,4 +1,4 @@
-/* handlers.c - the lists of all files in cmd/. */
+/* handlers.c - combines the command handler tables of all files in cmd/. */
 #include "cli.h"
 
 #include <string.h>

@@ -27,7 +27,7 @@ static int get_options(struct cli *c, struct json_object *model)
     return rc;
 }
 
-/* listed: the object as `OBJECT list` has it. */
+/* Copies one field from `listed`, an entry in the reply to `OBJECT list`. */
 static void get_field(struct json_object *o, const struct field *f, struct json_object *listed)
 {
     const char *name = field_name(f);
@@ -94,7 +94,7 @@ static int get_part(struct cli *c, struct json_object *model, const struct confi
     return 0;
 }
 
-/* One of an older daemon is null. */
+/* An older daemon reports no witness. */
 static int get_witness(struct cli *c, struct json_object *model)
 {
     AUTO_JSON struct json_object *result = NULL;
@@ -107,7 +107,7 @@ static int get_witness(struct cli *c, struct json_object *model)
     return rc;
 }
 
-/* The settings that differ from their default. */
+/* Returns the settings that differ from their defaults. */
 static struct json_object *changed_settings(struct json_object *all)
 {
     struct json_object *changed = json_object_new_object();
@@ -136,7 +136,7 @@ static int get_vm(struct cli *c, struct json_object *model, const char *name, st
     put_bool(args, "xml", true);
     put_bool(args, "brief", true);
     if (client_call(c, "vm show", json_object_get(args), &vm, &err) != 0) {
-        json_object_object_del(args, "brief"); /* an older daemon does not know it */
+        json_object_object_del(args, "brief"); /* an older daemon refuses "brief" */
         rc = query_get(c, "vm show", json_object_get(args), &vm, WHAT);
     }
     json_object_put(args);

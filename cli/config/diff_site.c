@@ -1,4 +1,4 @@
-/* diff_site.c - the commands that change sites and replicas from one configuration to another. */
+/* diff_site.c - computes the commands that take sites and replicas from one configuration to another. */
 #include "config/diff.h"
 
 #include <stdio.h>
@@ -18,7 +18,8 @@ static bool differs(struct json_object *a, struct json_object *b, const char *ke
     return strcmp(value(a, key, ""), value(b, key, "")) != 0;
 }
 
-/* One of the two directions of a site: where its replicas come to, or ours go. */
+/* Compares one replication direction of a site: receiving (member "volume") or sending (member
+ * "addresses"). */
 static void diff_way(struct changes *d, const char *name, struct json_object *now, struct json_object *wanted,
                      const char *member, const char *command)
 {
@@ -60,7 +61,7 @@ void diff_sites(struct changes *d, struct json_object *now, struct json_object *
     }
 }
 
-/* What cannot be changed while it lasts. */
+/* Whether the replica must be recreated, because its site and disks cannot be changed in place. */
 static bool begins_anew(struct json_object *now, struct json_object *wanted)
 {
     return wanted != NULL && (differs(now, wanted, "site") || differs(now, wanted, "disks"));

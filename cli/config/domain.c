@@ -28,7 +28,8 @@ static void make_absolute(xmlNs *ns)
     }
 }
 
-/* Earlier releases exported no blank text beside other nodes, so it must not count as a difference. */
+/* Removes whitespace-only text between nodes. Earlier releases did not export it, so it must not count as
+ * a difference. */
 /* NOLINTNEXTLINE(misc-no-recursion): libxml2 limits the depth of a document */
 static void strip_blanks(xmlNode *n)
 {
@@ -54,7 +55,8 @@ static void make_all_absolute(xmlNode *element)
     }
 }
 
-/* Only the root element: libvirt begins each file in /etc/libvirt/qemu with a comment. */
+/* Parses the XML and keeps only the root element, because libvirt begins each file in /etc/libvirt/qemu
+ * with a comment. */
 static xmlDoc *parse_root(const char *text)
 {
     xmlDoc *doc = xml_read(text, strlen(text), "domain XML", NULL);
@@ -92,7 +94,7 @@ static void drop_uuid(xmlDoc *doc)
     }
 }
 
-/* The cluster keeps a uuid as domain_uuid() writes it; an empty one is none. */
+/* Normalizes the UUID with domain_uuid(), as the cluster does. Removes an empty or invalid UUID. */
 static void tidy_uuid(xmlDoc *doc)
 {
     xmlNode *n = find_uuid(doc);
@@ -115,7 +117,7 @@ static xmlNode *next_card(xmlNode *n)
     return n;
 }
 
-/* Where only one of two cards has a MAC address, the cluster has drawn it. */
+/* Ignores a MAC address that only one of two matching interfaces has, because the cluster generated it. */
 static void drop_drawn_macs(xmlDoc *x, xmlDoc *y)
 {
     xmlNode *dx = xml_child(xmlDocGetRootElement(x), "devices", true),

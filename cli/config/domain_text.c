@@ -10,10 +10,10 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-#define ADDED_MAX 4096 /* bytes that `vm add` may need for a UUID, MAC addresses and the like */
+#define ADDED_MAX 4096 /* bytes reserved for what `vm add` inserts, such as a UUID and MAC addresses */
 
-/* Blanks between elements are only layout. In another program's namespace, those within a line may be text.
- */
+/* Whether the element's text is only indentation between child elements. In another program's namespace
+ * (`foreign`), whitespace without a line break may be significant. */
 static bool has_only_layout(const xmlNode *element, bool foreign)
 {
     bool elements = false;
@@ -62,8 +62,7 @@ xmlNode *config_copy_domain(xmlNode *domain, xmlDoc *to)
     return copy;
 }
 
-/* ---- the shortest text; libxml2 escapes more than it must, so its text can be longer than the original ----
- */
+/* ---- compact output, because libxml2 escapes more than necessary and can lengthen the text ---- */
 
 static void put(struct buf *b, const void *text)
 {
@@ -72,7 +71,7 @@ static void put(struct buf *b, const void *text)
     }
 }
 
-/* quote: the character around an attribute's value; 0 for an element's text. */
+/* `quote` is the quote character around an attribute value, or 0 for an element's text. */
 static void put_escaped(struct buf *b, const xmlChar *text, char quote)
 {
     for (const xmlChar *at = text; at != NULL && *at != '\0'; at++) {
@@ -100,7 +99,7 @@ static void put_name(struct buf *b, const char *before, const xmlChar *prefix, c
 
 static void put_value(struct buf *b, const xmlChar *value)
 {
-    int surplus = 0; /* of double quotes over single quotes */
+    int surplus = 0; /* double quotes minus single quotes */
     char quote;
 
     for (const xmlChar *at = value; at != NULL && *at != '\0'; at++) {

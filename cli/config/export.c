@@ -46,7 +46,7 @@ static void add_names(xmlNode *parent, const char *element, struct json_object *
     }
 }
 
-/* A name and behind it its parameters, and so on. */
+/* `words` lists each agent's name, followed by its KEY=VALUE parameters. */
 static void add_agents(xmlNode *volume, struct json_object *words)
 {
     xmlNode *agent = NULL;

@@ -7,10 +7,11 @@
 #include "output/output.h"
 
 struct order {
-    struct json_object *left, *after, *out; /* left: those that have no place yet */
+    struct json_object *left, *after, *out; /* left: the VMs not yet sorted into `out` */
 };
 
-/* A VM leaves the list before those that it starts after are looked at: a circle ends there. */
+/* Appends a VM after its dependencies. The VM is removed from `left` first, so that a cycle stops the
+ * recursion. */
 static void place(struct order *o, const char *name)
 {
     const char *at = get_text(o->after, name);
@@ -49,7 +50,8 @@ const char *order_after(struct json_object *vm)
     return list != NULL ? list : "";
 }
 
-/* Whether the way to those that a VM starts after, and on to theirs, leads back to it. */
+/* Whether `goal` is reachable from `from` through start_after settings. `been` holds the VMs already
+ * visited. */
 static bool leads_to(struct json_object *vms, const char *from, const char *goal, struct json_object *been)
 {
     const char *at = order_after(out_get(vms, from));

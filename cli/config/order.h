@@ -1,4 +1,4 @@
-/* order.h - VMs in the order in which they are to start. */
+/* order.h - sorts VMs into start order, according to their setting start_after. */
 #ifndef CLUSTERCTL_ORDER_H
 #define CLUSTERCTL_ORDER_H
 
@@ -6,15 +6,15 @@
 
 #include <stdbool.h>
 
-/* The names, each behind those of them that it starts after; after: each VM's start_after, or nothing. Takes
- * over both. */
+/* Returns `names` sorted so that each VM follows the VMs that it starts after. `after` maps a VM's name to
+ * its start_after list, if any. Takes ownership of both arguments. */
 struct json_object *order_names(struct json_object *names, struct json_object *after);
-/* What a VM of a configuration starts after; "": nothing. */
+/* Returns the start_after list of a VM in a configuration, or "" if it has none. */
 const char *order_after(struct json_object *vm);
-/* One of a configuration's VMs starts after one that is not there, or after itself, by whatever way: why says
- * so. */
+/* Returns true, with the reason in `why`, if a configuration's start_after settings name an undefined VM
+ * or form a cycle. */
 bool order_is_wrong(struct json_object *vms, char *why, size_t size);
-/* The same of VMs as `vm list` has them (borrowed). */
+/* Like order_names(), but takes the start_after lists from `vms`, the reply to `vm list` (borrowed). */
 struct json_object *order_listed(struct json_object *names, struct json_object *vms);
 
 #endif

@@ -44,7 +44,7 @@ static bool is(const xmlNode *n, const char *name)
     return xmlStrEqual(n->name, X(name));
 }
 
-/* The text of an element or attribute; borrowed. */
+/* Returns the text of an element's or attribute's children (borrowed). */
 static const char *text_of(const xmlNode *children)
 {
     return children != NULL && children->content != NULL ? (const char *)children->content : "";
@@ -104,7 +104,7 @@ static bool fits_data(xmlNode *data, const char *value)
     return fits;
 }
 
-/* Appends what the pattern allows to `allowed`, unless that is NULL. */
+/* Whether the pattern allows the value. Also appends the allowed values to `allowed`, unless that is NULL. */
 /* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
 static bool fits(xmlNode *pattern, const char *value, struct json_object *allowed)
 {
@@ -125,7 +125,7 @@ static bool fits(xmlNode *pattern, const char *value, struct json_object *allowe
     return found;
 }
 
-/* "a, b or c" */
+/* Joins the words as "a, b or c". */
 static struct cli_text either(struct json_object *words)
 {
     struct cli_text list = {""};
@@ -136,7 +136,7 @@ static struct cli_text either(struct json_object *words)
     return list;
 }
 
-/* ---- the shape of an element ---- */
+/* ---- what the schema allows in an element ---- */
 
 static struct part *find_part(struct shape *s, const char *kind, const xmlChar *name)
 {
@@ -148,7 +148,8 @@ static struct part *find_part(struct shape *s, const char *kind, const xmlChar *
     return NULL;
 }
 
-/* Each alternative of a <choice> begins with the attribute that selects it. NULL: none is selected. */
+/* Returns the alternative of a <choice> that the element selects, or NULL. Each alternative begins with
+ * the attribute that selects it. */
 static xmlNode *choose(struct shape *s, xmlNode *choice)
 {
     AUTO_JSON struct json_object *names = json_object_new_array();
@@ -213,7 +214,7 @@ static void say_unknown(struct shape *s, const xmlNode *at, const char *kind, co
                  s->element->name, out_length(names) > 0 ? ": expected " : "", either(names).text);
 }
 
-/* ---- mistakes ---- */
+/* ---- explaining errors ---- */
 
 static void explain_attribute(struct shape *s, const xmlAttr *a)
 {
@@ -319,7 +320,7 @@ static void explain_document(struct config_file *f, xmlNode *root)
     xmlFreeDoc(grammar);
 }
 
-/* ---- libxml2's verdict ---- */
+/* ---- validation by libxml2 ---- */
 
 struct first_error {
     long line;
@@ -337,7 +338,7 @@ static void keep_first(void *ctx, xmlErrorPtr e)
     }
 }
 
-/* Compiled at its first use, and kept. */
+/* Returns the schema, which is compiled on first use and cached. */
 static xmlRelaxNG *schema(void)
 {
     static xmlRelaxNG *compiled;

@@ -13,11 +13,11 @@
 
 struct attempt {
     struct trial *trial;
-    bool real;                  /* the state is a copy of the cluster's, and not built from a configuration */
-    struct json_object *failed; /* its keys are the objects that a change has failed for: "VM 'web1'" */
+    bool real;                  /* the state is a copy of the cluster's, not built from a configuration */
+    struct json_object *failed; /* keyed by the objects whose change failed, e.g. "VM 'web1'" */
 };
 
-/* True if the error only says that an object is missing whose own change has failed already. */
+/* Whether the error only reports a missing object whose own change has already failed. */
 static bool is_consequence(const struct attempt *a, const struct err *err)
 {
     const char *end = strstr(err->msg, "' does not exist");
@@ -30,7 +30,8 @@ static bool is_consequence(const struct attempt *a, const struct err *err)
     return false;
 }
 
-/* False: the change was refused. */
+/* Runs one change on the private state. Returns false, and records the reason in `x`, if the change is
+ * refused. */
 static bool run(struct attempt *a, struct change *x)
 {
     struct errs all;
@@ -45,7 +46,7 @@ static bool run(struct attempt *a, struct change *x)
             continue;
         }
         (void)snprintf(x->refusal + len, sizeof x->refusal - len, "%s%s", len > 0 ? "; " : "", all.v[i].msg);
-        /* The hint for a conflict of rules names an ID that only the private state has. */
+        /* Omit the hint for a rule conflict, because it names a rule ID that only the private state has. */
         if (len == 0 && (strcmp(x->object, "rule") != 0 || all.v[i].rc != RC_REFUSED)) {
             (void)snprintf(x->hint, sizeof x->hint, "%s", all.v[i].hint);
         }
@@ -60,7 +61,8 @@ static void run_all(struct attempt *a, struct changes *d)
         struct cli_text object = cli_format("%s '%s'", x->object, x->name);
         bool rule = strcmp(x->object, "rule") == 0;
 
-        /* A state that was built here has no running VMs, and its rules have other IDs. */
+        /* Skip these changes on a state built from a configuration, which has no running VMs and different
+         * rule IDs. */
         if (out_get(a->failed, object.text) != NULL ||
             (!a->real && (x->sign == '>' || (rule && x->sign == '-')))) {
             continue;
@@ -118,7 +120,7 @@ void config_try_alone(struct config_file *f)
         const struct change *x = &d.v[i];
         long line = (long)out_int(out_get(f->lines, x->object), x->key != NULL ? x->key : x->name);
 
-        if (x->refusal[0] == '\0' || line == 0) { /* no line: the object's fault is known already */
+        if (x->refusal[0] == '\0' || line == 0) { /* line 0: the object's error was already reported */
             continue;
         }
         if (x->tolerated) {
@@ -135,7 +137,7 @@ void config_try_alone(struct config_file *f)
 
 /* ---- with a cluster ---- */
 
-/* A shallow copy of the model without the rules that d removes. */
+/* Returns a shallow copy of the model without the rules that `d` removes. */
 static struct json_object *without_removed_rules(struct json_object *now, const struct changes *d)
 {
     struct json_object *model = json_object_new_object(), *rules = json_object_new_object();
@@ -157,8 +159,8 @@ static struct json_object *without_removed_rules(struct json_object *now, const 
     return model;
 }
 
-/* An older daemon gives no copy of its state, and a very large state does not fit into a response. Then one
- * is built from the nodes and the configuration. */
+/* Builds the private state from the node list and the configuration. This is needed when the daemon is too
+ * old to send a copy of its state, or the state is too large for a reply. */
 static int rebuild(struct cli *c, struct attempt *a, struct json_object *now, const struct changes *d)
 {
     AUTO_JSON struct json_object *quorum = NULL, *list = NULL, *names = json_object_new_array();

@@ -21,20 +21,20 @@
 #include "ssh.h"
 
 #define ANSWER_MAX (4 * 1024 * 1024)
-#define SSH_FAILED 255 /* ssh's own failure, not the program's */
+#define SSH_FAILED 255 /* exit status when ssh itself fails */
 #define NO_COMMAND 127
 
 extern char **environ;
 
-/* One host's program while it runs. */
+/* The process that queries one host. */
 struct run {
     struct asked *asked;
     pid_t pid;
-    int out, err; /* a pipe; a file in memory */
+    int out, err; /* standard output (a pipe) and standard error (a memfd) */
     struct buf got;
 };
 
-/* A file in memory that has the text, read from its beginning; -1: errno. */
+/* Returns a memfd that contains the text and is positioned at its start, or -1 with errno set. */
 static int file_of(const char *text)
 {
     int fd = memfd_create("request", MFD_CLOEXEC);
@@ -113,7 +113,7 @@ static void fail(struct run *r, int status)
     }
 }
 
-/* What the program has written, once it has ended. */
+/* Waits for the process to exit, and parses its reply. */
 static void finish(struct run *r)
 {
     struct json_object *answer = NULL, *error;
@@ -133,7 +133,7 @@ static void finish(struct run *r)
     json_object_put(answer);
 }
 
-/* Reads what has come; true: it has ended. */
+/* Reads the available output. Returns true once the process has finished. */
 static bool hear(struct run *r)
 {
     char text[65536];
@@ -151,7 +151,7 @@ static void end(struct run *r)
 {
     if (r->pid > 0 && r->asked->result == NULL && r->asked->err.rc == 0) {
         (void)kill(r->pid, SIGKILL);
-        (void)waitpid(r->pid, NULL, WNOHANG); /* one that hangs on its disk is left to init */
+        (void)waitpid(r->pid, NULL, WNOHANG); /* do not wait for a process that hangs on disk I/O */
         (void)err_set(&r->asked->err, RC_TIMED_OUT, "timed out waiting for a response from %s",
                       r->asked->host);
     }
@@ -164,7 +164,7 @@ static void end(struct run *r)
     buf_fini(&r->got);
 }
 
-/* Those that are asked over SSH; who does not let us in has its error. */
+/* Opens the SSH connections to all ASK_SSH hosts. Sets `err` of each host whose login fails. */
 static void login(struct asked *asked, unsigned n)
 {
     const char **host = calloc(n, sizeof *host);
@@ -195,7 +195,7 @@ void ask_hosts(const char *action, struct asked *asked, unsigned n, long timeout
     int64_t until, left;
     unsigned open = 0;
 
-    login(asked, n); /* somebody may have to type */
+    login(asked, n); /* before the timeout starts, because it may prompt for passwords */
     until = client_now_ms() + timeout_ms;
     for (unsigned i = 0; i < n; i++) {
         if (run == NULL || p == NULL) {

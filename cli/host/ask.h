@@ -1,5 +1,6 @@
 /*
- * ask.h - asks several hosts at once: runs the program `host` (agents/host/host.h) on each of them.
+ * ask.h - runs the program `host` (agents/host/host.h) on several hosts in parallel, and collects the
+ * replies.
  */
 #ifndef CLI_ASK_H
 #define CLI_ASK_H
@@ -7,30 +8,31 @@
 #include "cli.h"
 
 enum ask_way {
-    ASK_HERE, /* this host */
-    ASK_SSH,  /* as root, by whatever its ssh takes: an agent, a key, a password */
-    /* a node of this host's cluster, through clusterd: `inspect` and `probe` alone, which have to end within
-     * 20 s */
+    ASK_HERE, /* on this host */
+    ASK_SSH,  /* over SSH as root, with an agent, key or password */
+    /* On a node of this cluster, through clusterd. Allows only some actions, such as `inspect` and
+     * `probe`, which must finish within 20 s. */
     ASK_CLUSTER,
 };
 
 struct asked {
-    const char *host; /* as ssh takes it; borrowed */
+    const char *host; /* in the form that ssh accepts; borrowed */
     enum ask_way way;
-    const char *program;         /* ASK_HERE: another one that speaks like `host`; NULL: that */
+    const char *program;         /* ASK_HERE: run this instead of `host`, unless NULL */
     struct json_object *request; /* borrowed */
-    struct json_object *result;  /* owned by the caller; NULL: err says why */
+    struct json_object *result;  /* owned by the caller; NULL on failure, see `err` */
     struct err err;
 };
 
-/* Runs `action` on all of them at the same time, and returns when each has answered, has failed, or its time
- * is over. */
+/* Runs `action` on all hosts in parallel. Returns when each host has replied, failed or timed out. */
 void ask_hosts(const char *action, struct asked *asked, unsigned n, long timeout_ms);
-/* Whether an operator who names this host means the one that we run on. */
+/* Whether this host name or address refers to the local host. */
 bool ask_is_here(const char *host);
-/* `clusterctl _host ACTION`: becomes the program `host` here. Returns the code of the printed error. */
+/* Implements `clusterctl _host ACTION` by executing the program `host`. Returns only on failure, with the
+ * code of the printed error. */
 int ask_serve(struct cli *c, const char *action);
-/* `clusterctl _host ACTION NODE`: has clusterd ask a node, and prints what the program there has answered. */
+/* Implements `clusterctl _host ACTION NODE`: has clusterd run the program `host` on a node, and prints the
+ * reply. */
 int ask_node(struct cli *c, const char *action, const char *node);
 
 #endif

@@ -18,19 +18,19 @@
 #include "read_file.h"
 #include "common/units.h"
 
-#define DEADLINE_MS "15000" /* ssh to a host that is slow takes some seconds */
-#define REACH_MS    "30000" /* … and before it comes TLS */
+#define DEADLINE_MS "15000" /* SSH to a slow host takes several seconds */
+#define REACH_MS    "30000" /* TLS is tried before SSH */
 #define URI_MAX     1024
 #define DISCARD_MS  "60000"
 #define KEPT_MAX    65536
 #define REASON      "ocf-exit-reason:"
 #define TEXT_MAX    4096
-#define NO_SUCH_VM  5 /* the agent's exit statuses: OCF_ERR_INSTALLED, … */
-#define NOT_SO      6 /* … and OCF_ERR_CONFIGURED */
+#define NO_SUCH_VM  5 /* the agent's exit status OCF_ERR_INSTALLED */
+#define NOT_SO      6 /* the agent's exit status OCF_ERR_CONFIGURED */
 
 extern char **environ;
 
-/* The agent's last reason, from what it wrote to standard error. */
+/* Extracts the last "ocf-exit-reason:" from the agent's standard error. */
 static void read_reason(int fd, char out[TEXT_MAX])
 {
     char text[TEXT_MAX];
@@ -45,8 +45,8 @@ static void read_reason(int fd, char out[TEXT_MAX])
     }
 }
 
-/* Its parameters are in the environment. Standard output comes through *out, standard error goes to err. 0,
- * or errno. */
+/* Starts the agent, which takes its parameters from the environment. *out receives a pipe with its
+ * standard output; its standard error goes to `err`. Returns 0 or errno. */
 static int spawn_agent(const char *path, const char *action, const posix_spawnattr_t *how, int err, int *out,
                        pid_t *pid)
 {
@@ -89,7 +89,7 @@ static int fail(struct cli *c, int status, const char *node, const char *vm, con
                       "cannot read VM '%s' from node '%s': %s", vm, node, why);
 }
 
-/* What has come of the agent: 0, or the error is printed. */
+/* Checks the result of the action `dump`. Returns 0, or the code of the printed error. */
 static int judge(struct cli *c, int status, const char *xml, size_t len, const char *node, const char *vm,
                  size_t max, int err)
 {
@@ -123,7 +123,7 @@ static int dump(struct cli *c, struct json_object *how, const char *node, const 
         rc = cli_refuse(c, RC_FAILED, NULL, "cannot run '%s': %s", out_text(how, "agent"), strerror(rc));
     } else {
         *xml = read_all(out, max, len);
-        (void)close(out); /* one that has more to say ends by that */
+        (void)close(out); /* stops an agent whose output exceeds the limit */
         out = -1;
         (void)waitpid(pid, &status, 0);
         rc = judge(c, status, *xml, *len, node, vm, max, err);
@@ -142,7 +142,7 @@ bool libvirt_is_uri(const char *from)
     return strstr(from, "://") != NULL;
 }
 
-/* Has the agent choose between the node's addresses and the URI that is known to work with all versions. */
+/* Has the agent pick a working URI: one of the node's addresses, or the URI that works with all versions. */
 static int choose_uri(struct cli *c, struct json_object *how, const char *node)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
@@ -204,7 +204,7 @@ int libvirt_dump(struct cli *c, const char *node, const char *vm, size_t max, ch
     return rc;
 }
 
-/* What stays, or the host, from the agent's lines. */
+/* Parses the agent's output. Returns the "kept:" lines, and copies the "host:" value to `host`. */
 static char *read_kept(char *text, char host[40])
 {
     size_t size = strlen(text) + 1, len = 0;
@@ -251,7 +251,8 @@ bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const cha
     return status == 0;
 }
 
-/* The agent gets a text as the path of a file, in that variable. Returns the file's descriptor, or -1. */
+/* Passes a text to the agent: puts it in a memfd, and sets the environment variable to that file's path.
+ * Returns the descriptor, or -1. */
 static int give_text(const char *variable, const char *text)
 {
     int fd = memfd_create(variable, 0);
@@ -284,7 +285,7 @@ char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, con
         setenv("OCF_RESKEY_CRM_meta_timeout", DEADLINE_MS, 1) == 0 &&
         run_agent(out_text(how, "agent"), "images", fd[0], &fd[3], &pid) == 0) {
         text = read_all(fd[3], KEPT_MAX, &len);
-        (void)close(fd[3]); /* one that has more to say exits because of that */
+        (void)close(fd[3]); /* stops an agent whose output exceeds the limit */
         fd[3] = -1;
         (void)waitpid(pid, &status, 0);
     }
@@ -302,7 +303,7 @@ char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, con
     return text;
 }
 
-/* Prints each further tenth of the copy, until the agent exits. Closes fd. */
+/* Prints the copy's progress in steps of 10 % until the agent exits. Closes `fd`. */
 static void follow_copy(struct cli *c, int fd)
 {
     FILE *in = fdopen(fd, "r");
@@ -389,7 +390,8 @@ static bool export_params(struct json_object *params, bool set)
     return done;
 }
 
-/* In its own session, because Ctrl-C would also kill the ssh processes that the agent needs to clean up. */
+/* Starts the agent in its own session, because Ctrl-C would otherwise kill the ssh processes that the
+ * agent needs to clean up. */
 static int start_detached(const struct libvirt_run *run, int err, int *out, pid_t *pid)
 {
     AUTO_CLOSE int config = run->config != NULL ? give_text("OCF_RESKEY_config", run->config) : -1;

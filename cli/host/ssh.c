@@ -18,21 +18,21 @@
 #include <unistd.h>
 
 #define HOSTS_MAX 128
-#define LOGIN_MS  30000  /* without anybody who types */
-#define TYPING_MS 180000 /* with */
+#define LOGIN_MS  30000  /* for a login without a prompt */
+#define TYPING_MS 180000 /* for a login that prompts the user */
 #define LOOK_MS   20
 
 extern char **environ;
 
-/* The folder of the open logins' sockets, and whose they are. */
+/* The directory of the control sockets, ssh's ControlPath option, and the connected hosts. */
 static char folder[] = "/tmp/clusterctl.XXXXXX";
 static char path[sizeof folder + 32];
-static char *open_to[HOSTS_MAX]; /* owned: they outlive the command's own names */
+static char *open_to[HOSTS_MAX]; /* owned copies, because the callers' strings may be freed first */
 static unsigned opened;
 
 struct login {
     pid_t pid;
-    int said; /* a file in memory; -1: the terminal */
+    int said; /* memfd with ssh's standard error; -1 if it goes to the terminal */
 };
 
 static bool is_open(const char *host)
@@ -73,8 +73,8 @@ unsigned ssh_command(const char *host, const char *argv[SSH_ARGS])
     return n;
 }
 
-/* Ends with 0 once the login stands; what holds it open goes into the background. It ends by itself when
- * nobody has used it for ten minutes. */
+/* Starts an SSH master connection. ssh exits with 0 after the login, and leaves a background process that
+ * exits after ten idle minutes. Returns 0 or errno. */
 static int begin(struct login *l, const char *host, bool typing)
 {
     const char *argv[SSH_ARGS + 8];
@@ -100,7 +100,7 @@ static int begin(struct login *l, const char *host, bool typing)
     return rc;
 }
 
-/* RC_DENIED: somebody who types could go on. */
+/* Waits for the login. RC_DENIED in `err` means that an interactive login might succeed. */
 static void finish(struct login *l, const char *host, int64_t until, struct err *err)
 {
     char why[320];
@@ -119,7 +119,7 @@ static void finish(struct login *l, const char *host, int64_t until, struct err 
         open_to[opened] = strdup(host);
         opened += open_to[opened] != NULL;
     } else {
-        read_last_line(l->said, why, sizeof why); /* what ssh says before are warnings */
+        read_last_line(l->said, why, sizeof why); /* earlier lines are only warnings */
         (void)err_set(err,
                       strstr(why, "Permission denied") != NULL || strstr(why, "verification failed") != NULL
                           ? RC_DENIED

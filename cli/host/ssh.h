@@ -1,6 +1,7 @@
 /*
- * ssh.h - one login for each host, however often it is asked: the first one stays open, and the others go
- * through it. Whatever root's ssh takes will do: an agent, a key, or a password that is typed once.
+ * ssh.h - opens one SSH master connection per host, which all later commands share.
+ *
+ * Any authentication that ssh supports works: an agent, a key, or a password that is typed once.
  */
 #ifndef CLI_SSH_H
 #define CLI_SSH_H
@@ -9,12 +10,13 @@
 
 #define SSH_ARGS 12
 
-/* Logs in to all n hosts (root@HOST, unless the host names a user) that have no login yet: at once where
- * nothing has to be typed, else one after the other on the terminal. err[i] says why one failed. */
+/* Logs in to those of the n hosts that have no connection yet, as root unless the host is USER@HOST.
+ * Logins without a prompt run in parallel; the others then prompt on the terminal one at a time. err[i] is
+ * set if host i fails. */
 void ssh_login(const char *const *host, unsigned n, struct err *err);
-/* Fills argv with ssh's command line up to the host; returns how many words. */
+/* Fills argv with the ssh command line up to, but excluding, the host. Returns the number of words. */
 unsigned ssh_command(const char *host, const char *argv[SSH_ARGS]);
-/* Ends all logins; so does the end of clusterctl. */
+/* Closes all connections. Also runs automatically when clusterctl exits. */
 void ssh_logout(void);
 
 #endif
