@@ -1,4 +1,4 @@
-/* alerts.c - who is told of events. */
+/* alerts.c - converts Pacemaker's alerts to clusterd alerts. */
 #include "import.h"
 
 #include <string.h>
@@ -7,7 +7,8 @@
 #include "config/model.h"
 #include "output/output.h"
 
-/* Pacemaker's agents work here as they are; of what they tell, the kinds have other names. */
+/* Translates Pacemaker's event selectors to clusterd's event kinds. The alert agents themselves work
+ * unchanged. */
 static struct json_object *alert_kinds(struct json_object *selected)
 {
     static const char *const kinds[][2] = {

@@ -1,4 +1,4 @@
-/* cib.c - reads a CIB from standard input, and prints what it says. */
+/* cib.c - reads a CIB from standard input, and prints its facts as JSON (cib.h). */
 #include "cib.h"
 
 #include <bzlib.h>
@@ -11,7 +11,7 @@
 #include "common/rc.h"
 #include "domain/xml_read.h"
 
-#define TEXT_MAX   (256u << 20) /* unpacked */
+#define TEXT_MAX   (256u << 20) /* limit after decompression */
 #define DEADLINE_S 120
 #define SCHEMAS    "/usr/share/pacemaker"
 
@@ -112,9 +112,9 @@ struct json_object *cib_pairs(GHashTable *table)
     return o;
 }
 
-/* ---- the text ---- */
+/* ---- reading the input ---- */
 
-/* All of standard input with a NUL behind it; NULL: it cannot be read, or is too long. */
+/* Returns all of standard input, NUL-terminated, or NULL if it cannot be read or is too long. */
 static char *read_input(size_t *len)
 {
     size_t size = 1u << 16;
@@ -142,7 +142,7 @@ static char *read_input(size_t *len)
     return text;
 }
 
-/* Pacemaker keeps the inputs of its decisions compressed. */
+/* Decompresses bzip2 data, which Pacemaker uses for its saved scheduler inputs. Frees `packed`. */
 static char *unpack(char *packed, size_t *len, struct err *err)
 {
     unsigned size = (unsigned)*len, got;
@@ -170,9 +170,10 @@ static char *unpack(char *packed, size_t *len, struct err *err)
     return text;
 }
 
-/* ---- the document ---- */
+/* ---- preparing the XML document ---- */
 
-/* `cibadmin --output-as=xml` wraps it; `--scope configuration` has that part alone. */
+/* Makes the <cib> element the root and returns it, or NULL. `cibadmin --output-as=xml` wraps that element,
+ * and `--scope configuration` omits it. */
 static xmlNode *find_cib(xmlDoc *doc)
 {
     xmlNode *root = xmlDocGetRootElement(doc), *cib = root;
@@ -196,7 +197,8 @@ static xmlNode *find_cib(xmlDoc *doc)
     return cib;
 }
 
-/* What resources did once is most of a CIB, and decides nothing here; it would be looked up at length. */
+/* Removes the resource operation history. It makes up most of a CIB, is irrelevant here, and would slow
+ * down searches. */
 static void drop_history(xmlNode *cib)
 {
     xmlNode *status = xml_child(cib, "status", false), *lrm;
@@ -209,15 +211,15 @@ static void drop_history(xmlNode *cib)
     }
 }
 
-/* The number before the dot of "pacemaker-3.9"; 0: it is none. */
+/* Returns the major version of a schema name such as "pacemaker-3.9", or 0 for any other text. */
 static int generation(const char *schema)
 {
     return schema != NULL && strncmp(schema, "pacemaker-", 10) == 0 ? (int)strtol(schema + 10, NULL, 10) : 0;
 }
 
 /*
- * Old ones are rewritten as Pacemaker itself would do it, by its style sheets. One that this library does not
- * know is newer: what was added since is read over. `crm configure show xml` names none.
+ * Upgrades a CIB with an old schema, using Pacemaker's own style sheets. A schema that is newer than this
+ * library is accepted, and its additions are ignored. `crm configure show xml` names no schema.
  */
 static int renew(xmlNode **cib, struct err *err)
 {
@@ -243,7 +245,7 @@ static int renew(xmlNode **cib, struct err *err)
     return err->rc;
 }
 
-/* ---- the facts ---- */
+/* ---- extracting the facts ---- */
 
 static void read_properties(struct cib *c)
 {
@@ -290,7 +292,7 @@ static struct json_object *read_text(char *text, size_t len, struct err *err)
     xmlNode *cib;
     struct json_object *facts;
 
-    crm_xml_init(); /* the library keeps notes at each node */
+    crm_xml_init(); /* the library keeps private data in each XML node */
     doc = xml_read(utf8 != NULL ? utf8 : text, len, "file", err);
     free(utf8);
     cib = doc != NULL ? find_cib(doc) : NULL;

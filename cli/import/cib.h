@@ -1,27 +1,34 @@
 /*
- * cib.h - the program `cib`: what a Pacemaker configuration (CIB) says, as plain facts.
+ * cib.h - the program `cib`, which converts a Pacemaker configuration (CIB) to JSON, called the facts.
  *
- *     cib <CIB >FACTS
+ *   cib <CIB >FACTS
  *
  * Pacemaker's library upgrades old schemas and evaluates rules and sets of attributes. Resources and nodes
- * are read from the XML, because Pacemaker 3 keeps its structures private. This is a separate program so that
- * clusterctl does not load that library, which exits on unexpected input. The facts are one JSON object:
+ * are read from the XML, because Pacemaker 3 keeps its structures private. This is a separate program so
+ * that clusterctl does not load that library, which exits on unexpected input. The facts are one JSON
+ * object:
  *
  *   {"name": TEXT, "properties": {KEY: VALUE},
- *    "nodes": [{"name", "standby", "remote", "guest"}…],          guest: the resource that it runs in
+ *    "nodes": [{"name", "standby", "remote", "guest"}…],
  *    "resources": [{"id", "class", "provider", "type", "group", "clone", "managed", "parameters": {…},
  *                   "meta": {…}, "timeouts": {ACTION: MS}}…],
  *    "locations": [{"id", "resources": [ID…], "scores": {NODE: SCORE}, "role", "discovery"}…],
- *    "colocations": [{"id", "score", "attribute", "sets": [[ID…]…]}…],   each of a set with the next set
- *    "orders": [{"id", "optional", "special", "sets": [[ID…]…]}…],   special: not "start all, then start"
+ *    "colocations": [{"id", "score", "attribute", "sets": [[ID…]…]}…],
+ *    "orders": [{"id", "optional", "special", "sets": [[ID…]…]}…],
  *    "tickets": [{"id", "ticket", "resources": [ID…]}…],
  *    "levels": [{"node", "level", "devices": [ID…]}…],
- *    "ambiguous_levels": [NODE…],                 several patterns or attributes of levels match these
- *    "alerts": [{"id", "path", "recipient", "kinds": [TEXT…], "parameters": {…}}…],   one for each recipient
+ *    "ambiguous_levels": [NODE…],
+ *    "alerts": [{"id", "path", "recipient", "kinds": [TEXT…], "parameters": {…}}…],
  *    "acls": BOOL}
  *
- * A member that says nothing is left out. The resources are single ones; whatever names a group, a clone, a
- * template or a tag names those in it.
+ * - A node's "guest" is the resource that the node runs in.
+ * - A colocation links each of its sets with the next set.
+ * - An order is "special" unless it means "start all of one set, then start the next".
+ * - "ambiguous_levels" lists the nodes that match several patterns or attributes of fencing levels.
+ * - "alerts" has one entry per recipient.
+ * - Members without a value are omitted.
+ * - Only primitives and bundles are listed. A reference to a group, clone, template or tag is replaced by
+ *   its members.
  */
 #ifndef CLI_IMPORT_CIB_H
 #define CLI_IMPORT_CIB_H
@@ -47,7 +54,7 @@ struct cib {
     xmlNode *root, *configuration;
     crm_time_t *now;
     GList *nodes;      /* struct cib_node, sorted by name */
-    GHashTable *by_id; /* the element of each resource, group, clone, template and tag */
+    GHashTable *by_id; /* maps the ID of each resource, group, clone, template and tag to its element */
     struct json_object *facts;
 };
 
@@ -58,32 +65,34 @@ struct cib_match {
     regmatch_t part[CIB_MATCH_PARTS];
 };
 
-void cib_put(struct json_object *o, const char *key, const char *text); /* NULL: left out */
-/* An attribute of an element, borrowed; NULL: it has none. */
+void cib_put(struct json_object *o, const char *key, const char *text); /* omits a NULL text */
+/* Returns an element's attribute (borrowed), or NULL. */
 const char *cib_attribute(const xmlNode *n, const char *name);
-/* The first child element of that name, and the next sibling with the same name; NULL if there is none. */
+/* cib_child() returns the first child element with this name, and cib_next() the next sibling with the
+ * same name. Both return NULL if there is none. */
 xmlNode *cib_child(const xmlNode *parent, const char *name);
 xmlNode *cib_next(const xmlNode *n);
 
-/* An empty hash that owns its keys and values. */
+/* Returns an empty hash table that owns its keys and values. */
 GHashTable *cib_table(void);
-/* Adds the pairs of the parent's sets of that name, except keys that the table has. with: may be NULL. */
+/* Adds the name/value pairs from the parent's attribute sets called `name`. Keeps keys that the table
+ * already has. `with` may be NULL. */
 void cib_read_sets(struct cib *c, const xmlNode *parent, const char *name, const pe_rule_eval_data_t *with,
                    GHashTable *table);
-/* attributes and match may be NULL. */
+/* Evaluates a Pacemaker rule. `attributes` and `match` may be NULL. */
 bool cib_rule_holds(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match);
 unsigned cib_interval_ms(const char *text);
-/* The members of a hash of texts, sorted by key. */
+/* Converts a hash table of strings to a JSON object, sorted by key. */
 struct json_object *cib_pairs(GHashTable *table);
 
-/* In this order. */
+/* Each of these functions adds its part of the facts. Call them in this order. */
 void cib_resources(struct cib *c);
 void cib_nodes(struct cib *c);
 void cib_constraints(struct cib *c);
 void cib_levels(struct cib *c);
 void cib_alerts(struct cib *c);
 
-/* The single resources that an ID means; the caller's array gets them, each once. */
+/* Appends to `list` the primitives and bundles that an ID refers to, without duplicates. */
 void cib_members(struct cib *c, const char *id, struct json_object *list);
 
 #endif

@@ -1,4 +1,7 @@
-/* cib_constraints.c - where resources may run, with whom, and after whom; fencing levels, alerts. */
+/*
+ * cib_constraints.c - reads a CIB's constraints (location, colocation, order, ticket), fencing levels and
+ * alerts.
+ */
 #include "cib.h"
 
 #include <stdlib.h>
@@ -42,7 +45,8 @@ static void add_score(struct json_object *scores, const char *node, int score)
     put_json(scores, node, json_object_new_int((int)sum));
 }
 
-/* The text with %0 to %9 replaced by the parts of the match, which may be NULL. Free it with g_free(). */
+/* Returns the text with %0 to %9 replaced by the submatches of `re`, which may be NULL. Free the result
+ * with g_free(). */
 static char *expand_match(const char *text, const struct cib_match *re)
 {
     GString *out = g_string_new("");
@@ -59,7 +63,8 @@ static char *expand_match(const char *text, const struct cib_match *re)
     return g_string_free(out, FALSE);
 }
 
-/* One rule gives each node that fits it a score, its own or that of a node's attribute. */
+/* Adds a score to each node that matches the rule: the rule's own score, or the value of the node's
+ * score-attribute. */
 static void score_rule(struct cib *c, xmlNode *rule, struct cib_match *re, struct json_object *scores)
 {
     const char *score = cib_attribute(rule, "score"), *attribute = cib_attribute(rule, "score-attribute");
@@ -107,7 +112,7 @@ static void put_location(struct cib *c, xmlNode *n, struct json_object *resource
     append(c, "locations", o);
 }
 
-/* A pattern is for the names of whole groups and clones, not for those in them. */
+/* An rsc-pattern matches only top-level resources, not the members of groups and clones. */
 static void locate_pattern(struct cib *c, xmlNode *n, const char *pattern)
 {
     bool invert = pattern[0] == '!';
@@ -170,7 +175,7 @@ static struct json_object *begin_colocation(struct cib *c, const xmlNode *n, con
     return get_json(o, "sets");
 }
 
-/* Each reference of a set as a set of its own, or all as one. */
+/* Appends a resource set's members to `sets`: each as its own set if `apart`, otherwise all as one set. */
 static void add_refs(struct cib *c, const xmlNode *set, bool apart, struct json_object *sets)
 {
     struct json_object *all = json_object_new_array();
@@ -189,7 +194,7 @@ static void add_refs(struct cib *c, const xmlNode *set, bool apart, struct json_
     }
 }
 
-/* A set's own score is for those in it; the constraint's is for one set with the next one. */
+/* A set's own score applies among its members. The constraint's score applies between consecutive sets. */
 static void colocate_sets(struct cib *c, xmlNode *n, const char *score)
 {
     xmlNode *before = NULL;
@@ -267,7 +272,7 @@ static void ticket(struct cib *c, xmlNode *n)
     append(c, "tickets", o);
 }
 
-/* A constraint may be for a time only. */
+/* Whether the constraint is in effect now, according to its <lifetime> rules. */
 static bool holds(struct cib *c, xmlNode *n)
 {
     xmlNode *first = cib_child(cib_child(n, "lifetime"), "rule");
@@ -305,7 +310,8 @@ void cib_constraints(struct cib *c)
 
 /* ---- fencing levels ---- */
 
-/* A level names its node, a pattern of names, or an attribute that its nodes have. */
+/* Whether a fencing level applies to the node. A level targets a node name, a name pattern or a node
+ * attribute. */
 static bool is_target(const xmlNode *level, const struct cib_node *n)
 {
     const char *name = cib_attribute(level, "target"), *pattern = cib_attribute(level, "target-pattern"),
@@ -411,7 +417,8 @@ void cib_levels(struct cib *c)
 
 /* ---- alerts ---- */
 
-/* What the program gets in its environment; a recipient has the alert's own, and more. */
+/* Returns the variables for the alert program's environment. The recipient's attributes override the
+ * alert's. */
 static struct json_object *alert_pairs(struct cib *c, xmlNode *alert, xmlNode *recipient)
 {
     GHashTable *all = cib_table();

@@ -1,4 +1,7 @@
-/* cib_resources.c - nodes and resources, with what their templates, groups and defaults give them. */
+/*
+ * cib_resources.c - reads a CIB's nodes and resources, including the values inherited from templates,
+ * groups and defaults.
+ */
 #include "cib.h"
 
 #include <string.h>
@@ -31,7 +34,8 @@ struct resource {
     pe_rsc_eval_data_t agent;
 };
 
-/* In order of precedence: the resource, its template, its group, its clone, the defaults. */
+/* Collects a resource's attribute sets. In order of precedence: the resource, its template, its group, its
+ * clone, the defaults. */
 static struct json_object *inherited(struct cib *c, struct resource *r, const char *sets)
 {
     pe_rule_eval_data_t with = {.rsc_data = &r->agent};
@@ -122,7 +126,7 @@ static void put_single(struct cib *c, xmlNode *n)
     append_json(get_json(c->facts, "resources"), o);
 }
 
-/* False if the element has no ID, or the ID of an earlier element. */
+/* Indexes an element by its ID. Returns false if the ID is missing or already in use. */
 static bool note_id(struct cib *c, xmlNode *n)
 {
     const char *id = cib_attribute(n, "id");
@@ -169,7 +173,7 @@ static int by_name(gconstpointer a, gconstpointer b)
     return strverscmp(((const struct cib_node *)a)->name, ((const struct cib_node *)b)->name);
 }
 
-/* The node of that name, which is added if it is new. kind: the value of its attribute #kind. */
+/* Returns the node with this name, adding it if it is new. `kind` becomes its attribute #kind. */
 static struct cib_node *add_node(struct cib *c, const char *name, const char *kind)
 {
     struct cib_node wanted = {.name = name}, *node;
@@ -251,7 +255,7 @@ void cib_nodes(struct cib *c)
     put_json(c->facts, "nodes", list);
 }
 
-/* ---- what an ID means ---- */
+/* ---- resolving resource IDs ---- */
 
 static bool has(struct json_object *list, const char *id)
 {
@@ -263,7 +267,8 @@ static bool has(struct json_object *list, const char *id)
     return false;
 }
 
-/* Adds the single resources at or below an element. template: only those that use it; NULL: all. */
+/* Adds the primitives and bundles at or below an element. If `template` is not NULL, adds only those that
+ * use that template. */
 static void add_singles(xmlNode *n, const char *template, struct json_object *list)
 {
     const char *id = cib_attribute(n, "id");

@@ -1,4 +1,4 @@
-/* fences.c - fence devices: which nodes each of them reaches, and by what its agent tells them apart. */
+/* fences.c - converts Pacemaker's fence devices, with their nodes, levels and per-node parameters. */
 #include "import.h"
 
 #include <stdio.h>
@@ -11,11 +11,12 @@
 #include "core/fence/fence.h"
 #include "output/output.h"
 
-#define WORDS " \t\r\n,;" /* what Pacemaker takes between names */
+#define WORDS " \t\r\n,;" /* separators in Pacemaker's host lists */
 
 /* ---- nodes ---- */
 
-/* Its name as the node has it, which a device's list may write otherwise; NULL: it is none. */
+/* Adds a device's target to `nodes`. Returns the node's own spelling of the name, or NULL if it is not a
+ * cluster node. */
 static const char *add_node(struct import *im, const char *id, struct json_object *nodes, const char *name,
                             size_t len)
 {
@@ -30,7 +31,7 @@ static const char *add_node(struct import *im, const char *id, struct json_objec
     return node;
 }
 
-/* "node1:3;node2:4,5": the agent's word for each node. */
+/* Parses pcmk_host_map, such as "node1:3;node2:4,5", which gives each node's port on the device. */
 static void read_map(struct import *im, const char *id, const char *map, const char *key,
                      struct json_object *nodes, struct json_object *pairs)
 {
@@ -61,7 +62,7 @@ static void read_list(struct import *im, const char *id, const char *list, struc
     }
 }
 
-/* The levels say which device is for which node, too. */
+/* Adds the nodes whose fencing levels name this device. */
 static void read_levels(struct import *im, const char *id, struct json_object *nodes)
 {
     struct json_object *levels = out_get(im->facts, "levels");
@@ -75,7 +76,8 @@ static void read_levels(struct import *im, const char *id, struct json_object *n
     }
 }
 
-/* The level at which a device is for a node; 0: the node has levels, and this device is in none of them. */
+/* Returns the device's fencing level for a node: 1 if the node has no levels, 0 if none of its levels has
+ * the device. */
 static int level_of(struct import *im, const char *id, const char *node)
 {
     struct json_object *levels = out_get(im->facts, "levels");
@@ -96,7 +98,7 @@ static int level_of(struct import *im, const char *id, const char *node)
 
 /* ---- parameters ---- */
 
-/* What only Pacemaker heeds; the rest is the agent's. */
+/* Whether a parameter is for Pacemaker itself, rather than for the fence agent. */
 static bool is_own(const char *key)
 {
     static const char *const own[] = {"action",   "hostlist",        "hostname",
@@ -110,7 +112,7 @@ static bool is_own(const char *key)
     return strncmp(key, "pcmk_", 5) == 0 || strncmp(key, "crm_", 4) == 0 || strncmp(key, "CRM_", 4) == 0;
 }
 
-/* By which parameter the agent learns which outlet or machine is meant; NULL: by none. */
+/* Returns the agent parameter that selects the outlet or machine, or NULL if there is none. */
 static const char *target_key(const char *agent, struct json_object *parameters)
 {
     const char *key = get_text(parameters, "pcmk_host_argument");
@@ -121,7 +123,7 @@ static const char *target_key(const char *agent, struct json_object *parameters)
     return strcmp(agent, "fence_virt") == 0 || strcmp(agent, "fence_xvm") == 0 ? "port" : "plug";
 }
 
-/* One that is built into its host, and switches off no other. */
+/* Whether the agent controls a BMC, which is built into one host and can power off only that host. */
 static bool is_baseboard(const char *agent)
 {
     static const char *const one[] = {"fence_ipmilan", "fence_idrac",   "fence_ilo",
@@ -149,7 +151,7 @@ static void copy_parameters(struct json_object *from, struct json_object *to)
     }
 }
 
-/* Without a map Pacemaker gives the agent the node's name. */
+/* Passes each node's name as the target if no map gives one, as Pacemaker does. */
 static void name_targets(const char *agent, const char *key, struct json_object *nodes,
                          struct json_object *pairs)
 {
@@ -169,9 +171,10 @@ static void name_targets(const char *agent, const char *key, struct json_object 
     }
 }
 
-/* ---- into the model ---- */
+/* ---- adding devices to the configuration ---- */
 
-/* The parameters for some of a device's nodes: those of the others would be refused. */
+/* Returns the parameters without the KEY.NODE entries of nodes outside `nodes`, which the cluster would
+ * refuse. */
 static struct json_object *pairs_for(struct json_object *pairs, struct json_object *nodes)
 {
     struct json_object *own = json_object_new_object();
@@ -187,7 +190,7 @@ static struct json_object *pairs_for(struct json_object *pairs, struct json_obje
     return own;
 }
 
-/* Whether a document can have it. */
+/* Whether the agent name and the parameters are valid in a configuration file. */
 static bool is_plain(const char *agent, struct json_object *pairs, struct err *err)
 {
     if (!name_valid(agent) || strlen(agent) < 7) {
@@ -205,7 +208,7 @@ static bool is_plain(const char *agent, struct json_object *pairs, struct err *e
     return err->rc == 0;
 }
 
-/* S1, S3: as `fence add` checks it. */
+/* Checks the device as `fence add` does (S1, S3). */
 static bool is_right(const char *agent, struct json_object *nodes, struct json_object *pairs, struct err *err)
 {
     const char **node = calloc(out_length(nodes) + 1, sizeof *node);
@@ -253,7 +256,8 @@ static void put_device(struct import *im, const char *id, const char *agent, int
     put_json(fences, name, o);
 }
 
-/* A device may be at one level for one node and at another for the next; here it has one. */
+/* Adds one device per level. Pacemaker allows a different level for each node, but a clusterd device has
+ * only one. */
 static void put_levels(struct import *im, const char *id, const char *agent, struct json_object *nodes,
                        struct json_object *pairs)
 {
@@ -278,7 +282,8 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
     }
 }
 
-/* Agents that do not switch a host off: its VMs would run on. */
+/* Returns why the agent cannot be imported, or NULL. An agent that does not power the host off would leave
+ * its VMs running. */
 static const char *why_not(const char *agent)
 {
     if (strstr(agent, "sbd") != NULL) {
@@ -291,7 +296,8 @@ static const char *why_not(const char *agent)
     return strncmp(agent, "fence_", 6) != 0 ? "clusterd supports only fence agents named fence_…" : NULL;
 }
 
-/* cluster-glue's agent for IPMI, which SUSE's documents have, is the same as fence_ipmilan by other words. */
+/* Converts cluster-glue's external/ipmi, which SUSE's documentation uses, to the equivalent fence_ipmilan.
+ * Returns the agent's name. */
 static const char *translate(const char *type, struct json_object *from, struct json_object *pairs)
 {
     static const char *const words[][2] = {{"ipaddr", "ip"}, {"userid", "username"}, {"passwd", "password"}};
@@ -341,7 +347,7 @@ static void import_fence(struct import *im, struct json_object *r)
         read_map(im, id, map, key != NULL ? key : "plug", nodes, pairs);
     }
     read_list(im, id, list != NULL ? list : get_text(from, "hostlist"), nodes);
-    if (out_length(nodes) == 0) { /* external/ipmi's word for it */
+    if (out_length(nodes) == 0) { /* the parameter that external/ipmi uses */
         read_list(im, id, get_text(from, "hostname"), nodes);
     }
     if (out_length(nodes) == 0) {

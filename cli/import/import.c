@@ -19,7 +19,7 @@
 extern char **environ;
 
 #ifdef CLUSTERD_CIB_PROGRAM
-/* Runs the program until it ends, which it does within two minutes. */
+/* Runs the program `cib` to completion; the program limits itself to two minutes. Returns true on success. */
 static bool run(int in, int out, int err)
 {
     char *const argv[] = {(char *)(uintptr_t)CLUSTERD_CIB_PROGRAM, NULL};
@@ -49,7 +49,7 @@ static bool write_all(int fd, const char *data, size_t len)
     return len == 0 && lseek(fd, 0, SEEK_SET) == 0;
 }
 
-/* What the program says of the file; NULL: err says why not. */
+/* Converts a CIB to its facts by running the program `cib`. Returns NULL and sets `err` on failure. */
 static struct json_object *read_facts(const char *text, size_t len, struct err *err)
 {
     int in = memfd_create("cib", MFD_CLOEXEC), out = memfd_create("facts", MFD_CLOEXEC),
@@ -109,7 +109,8 @@ static void note_clones(struct import *im)
     }
 }
 
-/* By this `config apply` finds out whether Pacemaker has released the VMs and their storage. */
+/* Records Pacemaker's nodes and resources, so that `config apply` can check that Pacemaker has released
+ * the VMs and their storage. */
 static void put_origin(struct import *im)
 {
     struct json_object *o = json_object_new_object(), *nodes = json_object_new_array(),
@@ -118,7 +119,7 @@ static void put_origin(struct import *im)
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *n = json_object_array_get_idx(all, i);
 
-        if (get_text(n, "guest") == NULL) { /* no VM runs in a VM */
+        if (get_text(n, "guest") == NULL) { /* a guest node runs no VMs */
             append_json(nodes, json_object_get(out_get(n, "name")));
         }
     }
@@ -136,7 +137,7 @@ static void put_origin(struct import *im)
     put_json(im->model, "origin", o);
 }
 
-/* What no node of ours can be called, and what is no resource. */
+/* Removes nodes whose names clusterd does not allow, and resources without an ID, class or type. */
 static void drop_odd(struct import *im)
 {
     struct json_object *nodes = out_get(im->facts, "nodes"), *resources = out_get(im->facts, "resources");
@@ -204,7 +205,7 @@ int import_pacemaker(struct cli *c, const char *path, const char *root, struct j
     struct json_object *facts = text != NULL ? read_facts(text, len, &err) : NULL;
 
     free(text);
-    if (facts == NULL) { /* without an error here it is printed already */
+    if (facts == NULL) { /* without `err`, read_file() has printed the error */
         return err.rc == 0 ? RC_BAD_INPUT : cli_fail(c, &err, "cannot import '%s'", path);
     }
     import_facts(facts, root, model, remarks, name);

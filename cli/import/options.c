@@ -1,4 +1,7 @@
-/* options.c - the cluster's properties, and what has no place in the document: nodes, other resources. */
+/*
+ * options.c - converts Pacemaker's cluster properties, and adds remarks about nodes and unsupported
+ * resources.
+ */
 #include "import.h"
 
 #include <stdio.h>
@@ -76,7 +79,7 @@ static const char *fencing_key(struct json_object *properties, const char *key, 
     return get_text(properties, key) != NULL ? key : old_key;
 }
 
-/* A device that needs longer than others. */
+/* Raises fence_timeout_ms to the longest timeout of the Pacemaker cluster or any of its fence devices. */
 static void raise_fence_timeout(struct import *im)
 {
     struct json_object *resources = out_get(im->facts, "resources"),
@@ -147,14 +150,14 @@ static void say_ambiguous_levels(struct import *im)
     }
 }
 
-/* ---- what is no VM ---- */
+/* ---- resources that are not VMs ---- */
 
 static void say_resource(struct import *im, struct json_object *r)
 {
     const char *id = out_text(r, "id"), *class = out_text(r, "class"), *type = out_text(r, "type");
     char remedy[256];
 
-    /* of a remote node it is told already */
+    /* Skip what is handled elsewhere: fence devices, remote nodes, VMs and their storage. */
     if (strcmp(class, "stonith") == 0 || strcmp(type, "remote") == 0 ||
         json_object_object_get_ex(im->vm_of, id, NULL)) {
         return;

@@ -1,4 +1,4 @@
-/* orders.c - order constraints and groups of VMs become the setting start_after. */
+/* orders.c - converts order constraints and groups of VMs to the setting start_after. */
 #include "import.h"
 
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #define CHAIN_MAX   20 /* as in core/vm/order.c */
 #define SET_BY_HAND "to start one VM after another: clusterctl vm set VM start_after=OTHER"
 
-/* Whether some VM starts after a chain of more VMs than the cluster accepts, or after itself. */
+/* Whether the start order has a cycle, or a longer chain than the cluster accepts. */
 static bool is_too_deep(struct json_object *vms)
 {
     AUTO_JSON struct json_object *level = json_object_get(vms);
@@ -34,7 +34,8 @@ static bool is_too_deep(struct json_object *vms)
     return json_object_object_length(level) > 0;
 }
 
-/* False if the cluster would refuse it. */
+/* Makes VM `then` start after VM `first`. Returns false, and changes nothing, if the cluster would refuse
+ * that. */
 static bool start_after(struct import *im, const char *then, const char *first)
 {
     struct json_object *vms = out_get(im->model, "vms"), *settings = out_get(out_get(vms, then), "settings");
@@ -58,7 +59,7 @@ static bool start_after(struct import *im, const char *then, const char *first)
     return false;
 }
 
-/* order: the constraint; NULL for a group. */
+/* Imports the start order of two VMs. `order` is the constraint, or NULL for a group. */
 static void put_pair(struct import *im, const char *id, struct json_object *order, const char *first,
                      const char *then)
 {

@@ -1,7 +1,8 @@
 /*
- * released.c - before a document that was made of Pacemaker's configuration is applied: Pacemaker has let go
- * of the VMs (S1). It and clusterd know nothing of each other, so each would start them where the other does
- * not.
+ * released.c - checks that Pacemaker no longer manages the VMs before an imported configuration is applied
+ * (S1).
+ *
+ * Pacemaker and clusterd do not know about each other, so they could start the same VM on different hosts.
  */
 #include "import.h"
 
@@ -18,7 +19,7 @@
 
 #define ASK_MS 30000
 
-/* What a host has said. */
+/* Whether Pacemaker on a host still manages the VMs. */
 enum word { RELEASED, MANAGED, UNKNOWN };
 
 static enum word judge(struct json_object *answer, struct json_object *origin)
@@ -27,7 +28,7 @@ static enum word judge(struct json_object *answer, struct json_object *origin)
                        *vms = out_get(origin, "resources"), *ids;
     enum word word = RELEASED;
 
-    if (out_get(facts, "runs") == NULL) { /* an older clusterd does not look */
+    if (out_get(facts, "runs") == NULL) { /* an older clusterd does not report this */
         return UNKNOWN;
     }
     if (!out_bool(facts, "runs") && !out_bool(facts, "boots")) {
@@ -49,7 +50,8 @@ static enum word judge(struct json_object *answer, struct json_object *origin)
     return word;
 }
 
-/* Pacemaker's hosts and the cluster's nodes, each once: {NAME: whether it is a node}; owned by the caller. */
+/* Sets *hosts (owned by the caller) to Pacemaker's hosts and the cluster's nodes, as {NAME: is it a
+ * clusterd node}. */
 static int find_hosts(struct cli *c, struct json_object *origin, struct json_object **hosts)
 {
     struct json_object *answer, *nodes, *names = out_get(origin, "nodes");
@@ -67,7 +69,8 @@ static int find_hosts(struct cli *c, struct json_object *origin, struct json_obj
     return rc;
 }
 
-/* Appends the hosts that are nodes and manage the VMs, and those of which nobody knows. */
+/* Queries the nodes. Appends to `managed` those where Pacemaker manages the VMs, and to `unknown` the
+ * hosts that could not be checked. */
 static void ask_all(struct json_object *hosts, struct json_object *origin, struct json_object *managed,
                     struct json_object *unknown)
 {
@@ -104,7 +107,8 @@ static void ask_all(struct json_object *hosts, struct json_object *origin, struc
     free(asked);
 }
 
-/* A VM that runs is known by its UUID alone: under another one it would be started a second time. */
+/* Refuses a VM without a UUID. The cluster recognizes a running VM only by its UUID, and could otherwise
+ * start the VM twice. */
 static int check_uuids(struct cli *c, struct json_object *vms)
 {
     JSON_EACH(vms, it)

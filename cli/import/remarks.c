@@ -1,4 +1,4 @@
-/* remarks.c - what an import says of itself, and how Pacemaker writes its values. */
+/* remarks.c - collects the import's remarks, and parses Pacemaker's values. */
 #include "import.h"
 
 #include <stdarg.h>

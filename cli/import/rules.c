@@ -1,4 +1,4 @@
-/* rules.c - constraints between VMs, and between VMs and nodes, as rules of placement. */
+/* rules.c - converts Pacemaker's location and colocation constraints to placement rules. */
 #include "import.h"
 
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "core/state.h"
 #include "output/output.h"
 
-#define INFINITE 1000000 /* a score that binds; others are wishes */
+#define INFINITE 1000000 /* Pacemaker's INFINITY: mandatory; lower scores are preferences */
 
 static const char *vm_of(struct import *im, struct json_object *list, size_t i)
 {
@@ -58,13 +58,13 @@ static int add_scores(int a, int b)
                                                             : (int)sum;
 }
 
-/* What all constraints together say of the VMs' nodes. */
+/* The combined effect of all location constraints. */
 struct places {
     struct json_object *scores; /* {VM: {NODE: SCORE}} */
-    struct json_object *only; /* {VM: {NODE: null}}: it may run on no others (resource-discovery=exclusive) */
+    struct json_object *only; /* {VM: {NODE: null}}: the only allowed nodes (resource-discovery=exclusive) */
 };
 
-/* The member of that name, made where there is none. */
+/* Returns the object `name` inside `o`, and creates it if it is missing. */
 static struct json_object *member(struct json_object *o, const char *name)
 {
     if (out_get(o, name) == NULL) {
@@ -123,7 +123,7 @@ static bool may_run(struct import *im, const struct places *p, const char *vm, c
            (out_get(scores, node) != NULL && score >= 0);
 }
 
-/* The nodes that are not the best differ among themselves. */
+/* Whether the nodes below the best score have different scores, which an owners rule cannot express. */
 static bool has_ranks(struct json_object *possible, struct json_object *scores, int best)
 {
     int other = best;
@@ -139,7 +139,8 @@ static bool has_ranks(struct json_object *possible, struct json_object *scores, 
     return false;
 }
 
-/* It may run on these, and likes the best of them; a wish of all nodes is none. */
+/* Adds an owners rule that allows the nodes in `possible` and prefers those with the best score. Omits the
+ * preference if all scores are equal. */
 static void put_owners(struct import *im, const char *vm, struct json_object *scores,
                        struct json_object *possible, size_t members)
 {
@@ -219,7 +220,7 @@ static struct json_object *both(struct json_object *a, struct json_object *b)
     return list;
 }
 
-/* All VMs of some sets in one list, each once; owned by the caller. */
+/* Returns the VMs of all the sets in one list without duplicates, owned by the caller. */
 static struct json_object *join(struct import *im, struct json_object *sets)
 {
     struct json_object *all = json_object_new_array(), *vms;
@@ -236,8 +237,8 @@ static struct json_object *join(struct import *im, struct json_object *sets)
     return vms;
 }
 
-/* Those of one set are not kept apart from each other, so each pair is a rule; where each set has one VM,
- * all of them are one. */
+/* Keeps VMs of different sets apart. VMs within one set may share a node, so each pair needs its own rule.
+ * If no set has more than one VM, a single rule suffices. */
 static void put_apart(struct import *im, const char *id, struct json_object *sets)
 {
     AUTO_JSON struct json_object *all = join(im, sets);
@@ -277,7 +278,8 @@ static void put_apart(struct import *im, const char *id, struct json_object *set
     }
 }
 
-/* A clone runs on many nodes: two VMs that are each with it need not be together. */
+/* Whether the set has a resource that is not cloned. A clone runs on many nodes, so two VMs colocated with
+ * it need not be together. */
 static bool is_single(struct import *im, struct json_object *set)
 {
     for (size_t i = 0; i < out_length(set); i++) {
@@ -288,7 +290,7 @@ static bool is_single(struct import *im, struct json_object *set)
     return false;
 }
 
-/* One set is with the next, and that with the one after it, up to a clone. */
+/* Adds a together rule for each run of consecutive sets. A set of clones breaks the run. */
 static void put_together(struct import *im, struct json_object *sets)
 {
     struct json_object *chain = json_object_new_array();
@@ -311,7 +313,7 @@ static void put_together(struct import *im, struct json_object *sets)
     json_object_put(chain);
 }
 
-/* A VM's own storage is no other thing. */
+/* Adds a remark if the constraint ties the VM to a resource that is neither a VM nor imported storage. */
 static void say_other(struct import *im, const char *id, struct json_object *sets, struct json_object *vms)
 {
     for (size_t i = 0; i < out_length(sets); i++) {
@@ -337,7 +339,7 @@ static void put_colocation(struct import *im, struct json_object *o)
     const char *id = out_text(o, "id");
 
     if (out_length(vms) == 0 || score == 0) {
-        /* it is about other things */
+        /* the constraint does not affect any VM */
     } else if (out_length(vms) == 1) {
         say_other(im, id, sets, vms);
     } else if (get_text(o, "attribute") != NULL && !import_is(o, "attribute", "#uname")) {
@@ -387,7 +389,7 @@ struct json_object *import_groups(struct import *im)
     return groups;
 }
 
-/* A group's members are always on one node. */
+/* Adds a together rule for each Pacemaker group, because a group's members always run on one node. */
 static void put_groups(struct import *im)
 {
     struct json_object *groups = import_groups(im);

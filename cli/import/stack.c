@@ -1,5 +1,6 @@
 /*
- * stack.c - the Pacemaker resources below a disk or a file system, and whether clusterd can take them over.
+ * stack.c - finds the Pacemaker resources under a disk or a file system, and checks whether clusterd can
+ * take them over.
  *
  * A wrong guess could mount a file system on two hosts, so anything that is not understood is refused.
  */
@@ -18,9 +19,10 @@
 #define BY_HAND "add the storage manually as described in docs/storage.md, then run: clusterctl vm add FILE"
 
 static const char *const lvm_agents[] = {"LVM-activate", "LVM", NULL};
-/* They provide a block device on one host, and need only the actions start, stop and monitor. */
+/* These agents provide a block device on one host, and need only the actions start, stop and monitor. */
 static const char *const device_agents[] = {"Raid1", "mdraid", "crypt", "rbd", NULL};
-/* A volume does not run these. An iSCSI logout would succeed even while a file system is still mounted. */
+/* A volume does not run these agents. An iSCSI logout would succeed even while a file system is still
+ * mounted. */
 static const char *const unrelated_agents[] = {"iscsi", "IPaddr", "IPaddr2", "Route",
                                                "Dummy", "Delay",  "MailTo",  NULL};
 
@@ -60,7 +62,8 @@ static void add_resource(struct import *im, struct json_object *r, struct json_o
     }
 }
 
-/* Adds the sets that come before the resource's set. all: also the sets after it. */
+/* Adds the resources of the sets before the set that contains `id`. With `all`, adds the clones of all
+ * other sets instead. */
 static void add_constrained(struct import *im, struct json_object *sets, const char *id, bool all,
                             struct json_object *seen, struct json_object *below)
 {
@@ -82,7 +85,8 @@ static void add_constrained(struct import *im, struct json_object *sets, const c
     }
 }
 
-/* Colocation has no reliable direction. It counts only for clones, to notice DRBD without an order. */
+/* Appends the resources that `r` depends on through groups and constraints. Colocation has no reliable
+ * direction, so it counts only for clones, to detect DRBD that has no order constraint. */
 static void add_below(struct import *im, struct json_object *r, struct json_object *seen,
                       struct json_object *below)
 {
@@ -110,7 +114,8 @@ static void add_below(struct import *im, struct json_object *r, struct json_obje
     }
 }
 
-/* The resources that Pacemaker starts before r (may be NULL), in that order; owned by the caller. */
+/* Returns the resources that Pacemaker starts before `r` (may be NULL), in start order. The caller owns
+ * the list. */
 static struct json_object *list_below(struct import *im, struct json_object *r)
 {
     AUTO_JSON struct json_object *seen = json_object_new_object();
@@ -171,8 +176,8 @@ static bool is_mapped(const char *device)
     return strncmp(device, "/dev/mapper/", 12) == 0;
 }
 
-/* The text after an LVM name, whose dashes are doubled in /dev/mapper; NULL: it does not begin with the name.
- */
+/* Skips the LVM name at the start of `text`; /dev/mapper doubles its dashes. Returns NULL if the name does
+ * not match. */
 static const char *after_name(const char *text, const char *name, bool mapped)
 {
     for (; text != NULL && *name != '\0'; name++) {
@@ -183,7 +188,7 @@ static const char *after_name(const char *text, const char *name, bool mapped)
     return text;
 }
 
-/* LV of /dev/GROUP/LV or /dev/mapper/GROUP-LV; NULL: the device is not in the group. */
+/* Returns the LV part of /dev/GROUP/LV or /dev/mapper/GROUP-LV, or NULL if the device is not in the group. */
 static const char *after_group(const char *device, const char *group)
 {
     bool mapped = is_mapped(device);
@@ -198,7 +203,7 @@ static bool is_in_group(const char *device, const char *group)
     return after_group(device, group) != NULL;
 }
 
-/* Whether the resource's lvname is the logical volume of a device in its group. */
+/* Whether the resource's parameter lvname names the device's logical volume. */
 static bool names_volume(struct json_object *lvm, const char *device)
 {
     const char *rest = after_group(device, stack_group(lvm));
@@ -304,7 +309,7 @@ static int check_unshared(struct import *im, struct json_object *mount, const ch
     return 0;
 }
 
-/* Appends the resources below the mount that the volume must start. */
+/* Appends to `chain` the mount's dependencies that the volume must start. */
 static int find_chain(struct import *im, struct json_object *mount, const char *device,
                       struct json_object *chain, struct err *err)
 {
@@ -332,7 +337,8 @@ static int find_chain(struct import *im, struct json_object *mount, const char *
     return 0;
 }
 
-/* The agent's name, then its parameters. clusterd chooses the mount point. */
+/* Appends the agent's name and its parameters, except `directory`, because clusterd chooses the mount
+ * point. */
 static void append_agent(struct json_object *r, struct json_object *words)
 {
     char word[OCF_AGENTS_SIZE];
@@ -350,7 +356,7 @@ static void append_agent(struct json_object *r, struct json_object *words)
     }
 }
 
-/* As `volume add` checks them. */
+/* Checks the agents and their parameters as `volume add` does. */
 static int check_words(struct json_object *words, struct err *err)
 {
     char text[2 * OCF_AGENTS_SIZE] = "";

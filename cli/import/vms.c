@@ -1,4 +1,4 @@
-/* vms.c - resources that are VMs: their domain XMLs, settings, and what is wanted of them. */
+/* vms.c - converts Pacemaker's VM resources: their domain XML, settings and desired state. */
 #include "import.h"
 
 #include <errno.h>
@@ -18,15 +18,15 @@
 
 /* A resource that is a VM. */
 struct guest {
-    const char *id; /* borrowed, as the next one */
+    const char *id; /* borrowed, as is `resource` */
     struct json_object *resource;
-    char *xml; /* owned; NULL: there is none */
+    char *xml; /* owned; NULL if it was not read */
     size_t len;
 };
 
 /* ---- which resources are VMs ---- */
 
-/* Sites have agents of their own that are made of VirtualDomain, and are called so. */
+/* Also matches site-specific agents whose names contain "VirtualDomain", which are copies of that agent. */
 bool import_is_vm(struct json_object *r)
 {
     const char *type = get_text(r, "type");
@@ -36,7 +36,8 @@ bool import_is_vm(struct json_object *r)
             (import_is(r, "provider", "clusterd") && import_is(r, "type", "VirtualMachine")));
 }
 
-/* Guests of other kinds, which nothing here would run. */
+/* Adds a remark if the resource is a container or a guest of another hypervisor, which clusterd cannot
+ * run. */
 static void refuse_other(struct import *im, struct json_object *r)
 {
     static const char *const others[] = {"Xen", "ManageVE", "lxc",    "docker", "podman",
@@ -47,14 +48,14 @@ static void refuse_other(struct import *im, struct json_object *r)
             import_say(im, REMARK_LEFT_OUT, get_text(r, "id"),
                        "convert the guest to a libvirt/QEMU VM, or run it inside such a VM",
                        "the resource is a %s guest, and clusterd runs only libvirt/QEMU VMs", others[i]);
-            put_json(im->vm_of, get_text(r, "id"), NULL); /* it is told */
+            put_json(im->vm_of, get_text(r, "id"), NULL); /* prevents a second remark */
         }
     }
 }
 
-/* ---- their XML ---- */
+/* ---- reading the domain XML ---- */
 
-/* The file's text in UTF-8, owned by the caller; NULL: errno. */
+/* Returns the file's text in UTF-8 (owned by the caller), or NULL with errno set. */
 static char *read_domain(const char *path, size_t *len)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -108,7 +109,7 @@ static void load(struct import *im, struct guest *g)
 
 /* ---- settings ---- */
 
-/* A setting that is not at its default, within its bounds. */
+/* Clamps a setting to its valid range, and stores it unless it equals the default. */
 static void put_number(struct json_object *settings, const char *key, int64_t value)
 {
     unsigned n;
@@ -126,8 +127,8 @@ static void put_number(struct json_object *settings, const char *key, int64_t va
     }
 }
 
-/* Pacemaker gives an operation 20 s where nobody has said more; only who has asked for longer than ours has a
- * reason. */
+/* Imports a timeout only if it exceeds clusterd's default. A shorter one may just be Pacemaker's default
+ * of 20 s. */
 static void put_timeout(struct json_object *timeouts, const char *action, const char *key, int64_t dflt,
                         struct json_object *settings)
 {
@@ -160,7 +161,8 @@ static unsigned members(struct import *im)
     return n > 0 ? n : 1;
 }
 
-/* Pacemaker tries that often on each node before it gives the VM up. */
+/* Converts migration-threshold and failure-timeout. Pacemaker's threshold counts failures per node, so it
+ * is multiplied by the number of nodes. */
 static void put_restarts(struct import *im, struct json_object *meta, struct json_object *settings)
 {
     const char *threshold = get_text(meta, "migration-threshold");
@@ -206,7 +208,7 @@ static const char *wanted(struct import *im, const char *vm, struct json_object 
     return import_is(meta, "target-role", "Stopped") ? "stopped" : "running";
 }
 
-/* What the agent is told beyond the VM itself. */
+/* Adds a remark for each VirtualDomain parameter that clusterd ignores. */
 static void say_parameters(struct import *im, const char *vm, struct json_object *parameters)
 {
     static const struct {
@@ -256,7 +258,7 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
     }
 }
 
-/* ---- into the model ---- */
+/* ---- adding VMs to the configuration ---- */
 
 static struct domain_volume *volumes(struct import *im, unsigned *n)
 {
@@ -279,7 +281,7 @@ static struct domain_volume *volumes(struct import *im, unsigned *n)
     return list;
 }
 
-/* As `vm add` would take it, and `config check`. */
+/* Checks the domain XML as `vm add` and `config check` do. Returns true if it has no errors. */
 static bool admit(struct domain_vm *d, const struct guest *g, struct admission *in, struct errs *all)
 {
     domain_vm_fini(d);
@@ -300,7 +302,7 @@ static void refuse(struct import *im, const struct guest *g, const struct errs *
     }
 }
 
-/* The exclusive volume that holds one of the VM's files; NULL: none. */
+/* Returns the exclusive volume that holds one of the VM's files, or NULL. */
 static const char *exclusive_volume(struct import *im, const struct domain_vm *d)
 {
     char prefix[128];
@@ -358,7 +360,7 @@ static void take(struct import *im, const struct guest *g, const struct domain_v
     put_text(im->vm_of, g->id, d->name);
 }
 
-/* The first of the VM's writable disks that is in `owners`; NULL: none. */
+/* Returns the VM's first writable disk that is already in `owners`, or NULL. */
 static const char *used_disk(const struct domain_vm *d, struct json_object *owners)
 {
     for (unsigned i = 0; i < d->disks; i++) {
@@ -369,7 +371,8 @@ static const char *used_disk(const struct domain_vm *d, struct json_object *owne
     return NULL;
 }
 
-/* owners: {UUID or path of a writable disk: VM} */
+/* Checks a VM and adds it to the configuration. `owners` maps the UUIDs and writable disks seen so far to
+ * their VMs. */
 static void add(struct import *im, const struct guest *g, struct json_object *owners)
 {
     struct domain_vm *d = calloc(1, sizeof *d);
@@ -421,7 +424,7 @@ static int by_number(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-/* The different priorities, from the lowest. */
+/* Fills `rank` with the distinct priorities in ascending order, and returns their number. */
 static unsigned ranks(const struct guest *all, unsigned n, int64_t *rank)
 {
     unsigned kept = 0;
@@ -438,7 +441,7 @@ static unsigned ranks(const struct guest *all, unsigned n, int64_t *rank)
     return kept;
 }
 
-/* Pacemaker's are any numbers, of which only the order counts: here there are three steps. */
+/* Maps Pacemaker's numeric priorities, where only the order matters, to clusterd's high, medium and low. */
 static void put_priorities(struct import *im, const struct guest *all, unsigned n)
 {
     int64_t *rank = calloc((size_t)n + 1, sizeof *rank);
@@ -455,7 +458,7 @@ static void put_priorities(struct import *im, const struct guest *all, unsigned 
         if (word != NULL) {
             put_text(out_get(out_get(out_get(im->model, "vms"), vm), "settings"), "priority", word);
         }
-        if (word != NULL && strcmp(word, "low") == 0) { /* else its node's drain would save and restore it */
+        if (word != NULL && strcmp(word, "low") == 0) { /* or a drain would use quick migration for it */
             put_text(out_get(im->model, "options"), "quick_priority", "none");
         }
         if (word == NULL && steps > 3) {
@@ -467,7 +470,7 @@ static void put_priorities(struct import *im, const struct guest *all, unsigned 
     free(rank);
 }
 
-/* ---- all of them ---- */
+/* ---- importing all VMs ---- */
 
 /* libvirt accepts <auth> in <source> or in <disk>. */
 static void put_secret(const struct domain_disk *k, struct json_object *disk)

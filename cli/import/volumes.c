@@ -1,4 +1,4 @@
-/* volumes.c - the storage that holds the disks of the VMs becomes volumes. */
+/* volumes.c - creates volumes for the storage that holds the imported VMs' disks. */
 #include "import.h"
 
 #include <limits.h>
@@ -50,7 +50,7 @@ static void leave_out(struct import *im, const char *vm, const char *remedy, con
     put_bool(im->refused, vm, true);
 }
 
-/* The name of the volume with that source; NULL: there is none. */
+/* Returns the name of the volume with this source, or NULL. */
 static const char *find_volume(struct import *im, const char *source)
 {
     JSON_EACH(out_get(im->model, "volumes"), it)
@@ -62,7 +62,8 @@ static const char *find_volume(struct import *im, const char *source)
     return NULL;
 }
 
-/* Adds a volume that is named after the last part of `label`. NULL: the source already has a volume. */
+/* Adds a volume named after the last path component of `label`. Returns NULL if the source already has a
+ * volume. */
 static struct json_object *put_volume(struct import *im, const char *type, const char *source,
                                       const char *label)
 {
@@ -81,7 +82,8 @@ static struct json_object *put_volume(struct import *im, const char *type, const
     return o;
 }
 
-/* `config apply` checks that Pacemaker has released these resources. */
+/* Marks a resource as storage that clusterd takes over. `config apply` checks that Pacemaker has released
+ * it. */
 static void take_over(struct import *im, struct json_object *r)
 {
     put_json(im->vm_of, out_text(r, "id"), NULL);
@@ -90,7 +92,7 @@ static void take_over(struct import *im, struct json_object *r)
 
 /* ---- network disks ---- */
 
-/* A disk that gets no volume is reported when its VM is checked. */
+/* Adds the volume for a network disk. A disk that gets no volume is reported when its VM is checked. */
 static void place_network(struct import *im, struct json_object *disk)
 {
     char text[NET_DISK_SIZE], source[NET_DISK_SIZE];
@@ -161,7 +163,8 @@ static void say_drbd(struct import *im, const char *path)
                "fence-peer handler; otherwise a VM could start from outdated data");
 }
 
-/* The length of the directory that becomes the volume; 0: the device has no usable path. */
+/* Returns the length of the path's directory prefix that becomes the volume. Returns 0 and sets *remedy if
+ * the path is unusable. */
 static size_t device_directory(const char *path, const char **remedy)
 {
     const char *slash = strchr(path + (strncmp(path, "/dev/disk/", 10) == 0 ? 10 : 5), '/');
@@ -184,7 +187,8 @@ static size_t device_directory(const char *path, const char **remedy)
     return 0;
 }
 
-/* DRBD promotes all volumes of a resource together, but clusterd places each VM separately. */
+/* Refuses a DRBD resource with disks of several VMs. DRBD promotes all volumes of a resource together, but
+ * clusterd places each VM separately. */
 static int check_drbd_unshared(const char *path, const char *vm, struct json_object *disks, struct err *err)
 {
     const size_t start = strlen(DRBD_BY_RES);
@@ -243,7 +247,8 @@ static void place_device(struct import *im, const char *path, const char *vm, st
 
 /* ---- files ---- */
 
-/* The Filesystem resource that holds the path, and its directory. *rival: another one for that directory. */
+/* Returns the Filesystem resource that contains the path, and writes its directory to `out`. *rival is set
+ * if another resource mounts the same directory. */
 static struct json_object *find_mount(struct import *im, const char *path, char out[PATH_MAX],
                                       struct json_object **rival)
 {
@@ -268,8 +273,8 @@ static struct json_object *find_mount(struct import *im, const char *path, char 
     return nearest;
 }
 
-/* Whether all hosts may mount it simultaneously. An unknown type on a block device or in an image file needs
- * evidence. */
+/* Whether all hosts may mount the file system simultaneously. An unknown type on a block device or in an
+ * image file counts as shared only if Pacemaker clones the resource. */
 static bool is_shared_type(struct json_object *mount)
 {
     static const char *const local[] = {"ext2", "ext3", "ext4", "xfs",   "btrfs", "reiserfs",
@@ -291,7 +296,7 @@ static bool is_shared_type(struct json_object *mount)
            (get_text(mount, "clone") != NULL && !import_true(p, "force_clones", false));
 }
 
-/* A bind mount is only as shared as the file system that it shows. */
+/* Like is_shared_type(), but follows bind mounts, which are shared only if the underlying file system is. */
 static bool is_shared(struct import *im, struct json_object *mount)
 {
     char path[PATH_MAX], above[PATH_MAX];
@@ -342,7 +347,8 @@ static void place_exclusive(struct import *im, struct json_object *mount, const 
         directory, find_volume(im, device));
 }
 
-/* Where the file system begins that this host has at the path; false: it is the host's own. */
+/* Finds the mount point that contains the path on this host. Returns false if the path is missing or on
+ * the root file system. */
 static bool mount_point(const char *path, char out[PATH_MAX])
 {
     char at[PATH_MAX], *slash;
@@ -370,7 +376,7 @@ static void put_directory(struct import *im, const char *directory)
     }
 }
 
-/* What Pacemaker mounts, each host has to mount by itself from now on. */
+/* Adds a remark that each host must now mount this file system at boot, because Pacemaker no longer does. */
 static void say_mount(struct import *im, struct json_object *r)
 {
     struct json_object *p = out_get(r, "parameters");
@@ -452,7 +458,7 @@ static void place_file(struct import *im, const char *given, const char *id, str
     }
 }
 
-/* One folder below another is on the same volume. */
+/* Whether a parent directory is in `folders`. Both directories then belong to one volume. */
 static bool has_upper(struct json_object *folders, const char *folder)
 {
     JSON_EACH(folders, it)
