@@ -1,4 +1,4 @@
-/* main.c - clusterctl: reads the command line, and runs the one command that it names. */
+/* main.c - the entry point of clusterctl: parses the command line and runs the command. */
 #include "config.h"
 
 #include "host/ask.h"
@@ -58,7 +58,7 @@ static int run(struct cli *c, char **word, unsigned n)
     rc = rc != 0 ? rc : line_check(c);
     rc = rc != 0 ? rc : names_check(c);
     handler = cli_handler_find(c->command->name);
-    assert(handler != NULL); /* tests/cli/test_table */
+    assert(handler != NULL); /* checked by tests/cli/test_table */
     return rc != 0 ? rc : handler->run(c);
 }
 
@@ -67,7 +67,7 @@ int main(int argc, char **argv)
     struct cli c = {.timeout_ms = -1};
     int rc;
 
-    /* Known before anything is wrong, so that the error comes in the form that was asked for. */
+    /* Detect the output format first, so that even a parse error is printed in that format. */
     for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
         c.json |= strcmp(argv[i], "--json") == 0;
         c.xml |= strcmp(argv[i], "--xml") == 0;

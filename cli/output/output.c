@@ -1,4 +1,4 @@
-/* output.c - errors, questions, and documents in the form that was asked for. */
+/* output.c - prints errors, confirmation prompts and documents as text, JSON or XML. */
 #include "output/output.h"
 
 #include <stdarg.h>
@@ -41,7 +41,7 @@ static int fail(struct cli *c, const struct err *err, const char *msg)
     return err->rc;
 }
 
-/* "cannot remove VM 'web1': VM 'web1' is running" reads better as "…: it is running". */
+/* Avoids repeating the object: "cannot remove VM 'web1': VM 'web1' is running" becomes "…: it is running". */
 void cli_reason(char *msg, size_t size, const char *reason)
 {
     size_t len = strlen(msg), subject = strcspn(reason, "'");
@@ -71,7 +71,7 @@ int cli_fail(struct cli *c, const struct err *err, const char *what, ...)
     return fail(c, err, msg);
 }
 
-/* "WHAT: WHY", of any length. */
+/* Returns the JSON string "WHAT: WHY", without a length limit. */
 static struct json_object *join(const char *what, const char *why)
 {
     struct json_object *joined;
@@ -85,7 +85,7 @@ static struct json_object *join(const char *what, const char *why)
     return joined;
 }
 
-/* For people each cause has lines of its own, for programs a member. */
+/* Text output lists each cause on its own line. JSON and XML have them in the member "causes". */
 int cli_fail_all(struct cli *c, const struct err *err, struct json_object *causes, const char *what)
 {
     struct json_object *text, *document, *error;
@@ -169,7 +169,8 @@ void cli_note(const struct cli *c, const char *fmt, ...)
     (void)fputc('\n', stderr);
 }
 
-/* Programs find what they have to ask by themselves. */
+/* Fails because there is no terminal to prompt on. JSON and XML include the question, so that the calling
+ * program can ask it. */
 static int unasked(struct cli *c, const struct err *err, const char *msg, const char *question)
 {
     struct json_object *document;
@@ -184,7 +185,7 @@ static int unasked(struct cli *c, const struct err *err, const char *msg, const 
     return err->rc;
 }
 
-/* The question has any length: who confirms has to see all that it names. */
+/* The question is never truncated, because the user must see every object that it names. */
 int cli_confirm(struct cli *c, const char *fmt, ...)
 {
     struct err err = {.rc = RC_REFUSED, .hint = "add --yes to confirm without a prompt"};

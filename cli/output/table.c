@@ -1,4 +1,4 @@
-/* table.c - aligned columns, and colours. */
+/* table.c - prints tables with aligned columns, and provides terminal colours. */
 #include "output/output.h"
 
 #include <stdarg.h>
@@ -40,7 +40,7 @@ void table_cell(struct table *t, const char *fmt, ...)
     t->cell[t->cells++] = text;
 }
 
-/* Columns on the screen, counted by the beginnings of UTF-8 characters. */
+/* Returns the display width of a text, counting one column per UTF-8 character. */
 static unsigned width(const char *text)
 {
     unsigned n = 0;
@@ -57,7 +57,7 @@ static void print_row(const struct table *t, unsigned row, const unsigned *wide,
     unsigned last = t->columns;
 
     while (last > 0 && cell[last - 1][0] == '\0') {
-        last--; /* no blanks at the end of a line */
+        last--; /* avoid trailing spaces */
     }
     printf("%*s%s", (int)indent, "", row == 0 ? colour(COLOUR_BOLD) : "");
     for (unsigned i = 0; i < last; i++) {

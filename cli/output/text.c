@@ -1,4 +1,4 @@
-/* text.c - members of documents, as texts for people. */
+/* text.c - reads members of JSON documents, and formats them as text. */
 #include "output/output.h"
 
 #include "common/rate.h"
@@ -86,7 +86,8 @@ static char *ring(size_t size)
     return *s;
 }
 
-/* Control characters, C1 ones in UTF-8 included, could rewrite what stands on a terminal. */
+/* Whether a control character begins here, including C1 controls in UTF-8. These could manipulate a
+ * terminal. */
 static bool is_control(const char *at)
 {
     unsigned char c = (unsigned char)at[0];

@@ -1,5 +1,7 @@
-/* complete.c - what the shell offers for the last word of a line: words of the table, and the cluster's
- * names. */
+/*
+ * complete.c - shell completion: offers words from the command table and the names of the cluster's
+ * objects.
+ */
 #include "cli.h"
 #include "core/options.h"
 #include "request/names.h"
@@ -20,7 +22,7 @@ static void candidate(const char *word, const char *prefix, const char *dashes)
 
 static void complete_type(struct cli *c, enum arg_type type, const char *prefix)
 {
-    struct err err = ERR_INIT; /* not shown: there are just no candidates */
+    struct err err = ERR_INIT; /* ignored: a failure just yields no candidates */
     AUTO_JSON struct json_object *names = names_list(c, type, &err);
     unsigned n = 0;
     const struct option_row *rows = type == ARG_OPTIONS    ? option_rows(&n)
@@ -56,7 +58,7 @@ static void complete_options(const struct command *command, const char *prefix)
     }
 }
 
-/* The option whose value comes after this word, or NULL. */
+/* Returns the option that `word` names if that option takes a value, or NULL. */
 static const struct command_arg *option_before(const struct command *m, const char *word)
 {
     EACH_ARG(m, a)

@@ -1,4 +1,4 @@
-/* find.c - the command that the first words of the line name. */
+/* find.c - finds the command that the first words of the command line name. */
 #include "cli.h"
 
 #include <stdio.h>
@@ -21,7 +21,7 @@ static const struct {
 
 #define WORDS_MAX 64
 
-/* The words that may follow the group's name. group NULL: the first words of all commands. */
+/* Lists the subcommands of a group, or the first words of all commands if `group` is NULL. */
 static unsigned list_words(const char *group, const char *known[WORDS_MAX])
 {
     unsigned n = 0;
@@ -46,7 +46,8 @@ static const char *synonym_in(const char *group, const char *word)
     return names_synonym(word, known, list_words(group, known));
 }
 
-/* What to type instead; empty if nothing is close. typed: the group and the word. */
+/* Suggests a replacement for an unknown word, or "" if nothing is similar. `typed` is the group and the
+ * word together. */
 static struct cli_text meant(const char *group, const char *word, const char *typed)
 {
     static const char *const implied[] = {"vm", "node"}; /* virsh and qm have no groups */
@@ -77,7 +78,8 @@ static int unknown_word(struct cli *c, const char *group, const char *word)
     return cli_refuse(c, RC_USAGE, hint.text, "unknown command '%s'", typed.text);
 }
 
-/* `quorum` is a command, and `quorum force` another. */
+/* Whether the word is a complete command. A group's name can be one: `quorum` and `quorum force` are both
+ * commands. */
 static bool is_command_itself(const char *word)
 {
     for (const struct command_group *g = command_groups; g->commands != NULL; g++) {

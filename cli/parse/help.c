@@ -1,4 +1,4 @@
-/* help.c - help and usage, out of the table of commands. */
+/* help.c - generates help and usage texts from the command table. */
 #include "cli.h"
 #include "core/options.h"
 
@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define COLUMNS         79
-#define INDENT          26 /* of the explanations */
+#define INDENT          26 /* column of the descriptions */
 #define OVERVIEW_INDENT 15
 
 static const char *const exit_codes[] = {
@@ -24,7 +24,7 @@ static const char *const exit_codes[] = {
     "8 timed out, the operation continues",
 };
 
-/* All texts come from the tables, so one that does not fit is a bug. tests/cli/man prints them all. */
+/* Asserts that the text fits. All texts come from the tables, and tests/cli/man prints them all. */
 static void append(char *out, size_t size, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 static void append(char *out, size_t size, const char *fmt, ...)
 {
@@ -66,14 +66,14 @@ void help_usage(const struct command *m, char *out, size_t size)
             continue;
         }
         (void)snprintf(shown, sizeof shown, "--%s", a->option);
-        if (strstr(words, shown) == NULL) { /* else it stands for an argument: "VM…|--all" */
+        if (strstr(words, shown) == NULL) { /* unless the words already show it, as in "VM…|--all" */
             append(out, size, " %s%s%s%s%s", needed ? "" : "[", shown, value ? " " : "", value ? value : "",
                    needed ? "" : "]");
         }
     }
 }
 
-/* The number of characters in `len` bytes of UTF-8. */
+/* Returns the number of characters in `len` bytes of UTF-8. */
 static size_t width(const char *text, size_t len)
 {
     size_t shown = 0;
@@ -84,7 +84,8 @@ static size_t width(const char *text, size_t len)
     return shown;
 }
 
-/* Prints one paragraph from `column` on, and returns its end. Continued lines end with `mark`. */
+/* Prints one word-wrapped paragraph, starting at `column`. Continued lines end with `mark`. Returns the
+ * paragraph's end. */
 static const char *wrap(const char *text, size_t indent, size_t column, const char *mark)
 {
     for (bool first = true; *text != '\0' && *text != '\n'; first = false) {
@@ -196,7 +197,7 @@ static void print_options(const char *title, const struct command *command, size
     }
 }
 
-/* A group with a name takes one entry, with the verbs of its commands. */
+/* Prints a group in the main help. A named group gets one entry that lists its subcommands. */
 static void overview_entries(const struct command_group *g)
 {
     char label[COMMAND_LINE_SIZE] = "", text[COMMAND_LINE_SIZE] = "";

@@ -1,4 +1,4 @@
-/* line.c - reads the options and arguments of the command line against the table. */
+/* line.c - parses the command line's options and arguments according to the command table. */
 #include "cli.h"
 
 #include <stdarg.h>
@@ -105,7 +105,7 @@ static unsigned add_options(const struct command *command, const char **known, u
     return n;
 }
 
-/* dashes: "-" or "--", as typed. */
+/* `dashes` is "-" or "--", as the user typed it. */
 static int unknown_option(struct cli *c, const char *dashes, const char *name)
 {
     const char *known[COMMAND_ARGS_MAX + 8], *near;
@@ -157,7 +157,8 @@ static unsigned words_needed(const struct command *command)
     return needed;
 }
 
-/* The shell splits `--nodes node2, node3` after the comma. */
+/* Whether the next word continues an option's list, because the shell splits `--nodes node2, node3` after
+ * the comma. */
 static bool continues_list(const struct cli *c, const struct command_arg *o, const char *last,
                            const char *next)
 {
@@ -181,9 +182,8 @@ static int read_value(struct cli *c, const struct command_arg *o, const char *va
     return rc;
 }
 
-/* One option at word[0]; *used says how many words it took. Options of the command are read only in the
- * second pass, when it is known; the first one (c->command NULL) reads the global ones and leaves the others.
- */
+/* Reads the option at word[0], and sets *used to the number of words consumed. Before the command is known
+ * (c->command is NULL), only global options are accepted. */
 static int read_option(struct cli *c, struct line *l, char **word, unsigned n, unsigned *used)
 {
     const char *name = word[0] + 2, *value = strchr(name, '=');
@@ -242,8 +242,8 @@ int line_begin(struct cli *c, struct line *l, char **word, unsigned n)
     return 0;
 }
 
-/* The value of an option that stands among the words as well; NULL: of another one. used: words of the
- * option. */
+/* Returns the option's value if it also counts as a positional argument (`among`), or NULL. `used` is the
+ * number of words that the option consumed. */
 static char *among_words(const struct cli *c, char **word, unsigned used)
 {
     const char *name = word[0] + 2;

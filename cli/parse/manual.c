@@ -1,4 +1,4 @@
-/* manual.c - the section COMMANDS of the manual page, out of the table of commands. */
+/* manual.c - generates the COMMANDS section of the manual page from the command table. */
 #include "cli.h"
 #include "core/options.h"
 
@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Text for troff, of any length. An empty line starts a paragraph. */
+/* Prints text escaped for troff. An empty line starts a new paragraph. */
 static void man_text(const char *text)
 {
     bool start = true;

@@ -1,11 +1,12 @@
-/* nearest.c - what a typo may have meant. */
+/* nearest.c - suggests the known word that is closest to a typo. */
 #include "cli.h"
 
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
-/* Edits (insert, drop, change, swap neighbours) between two short words. */
+/* Returns the edit distance between two short words: insertions, deletions, substitutions and adjacent
+ * swaps. */
 static unsigned distance(const char *a, const char *b)
 {
     unsigned d[34][34];
@@ -45,7 +46,7 @@ bool nearest_is_same(const char *a, const char *b)
 const char *nearest(const char *word, const char *const *known, unsigned n)
 {
     const char *near = NULL;
-    unsigned best = strlen(word) < 4 ? 2 : 3; /* fewer edits than this */
+    unsigned best = strlen(word) < 4 ? 2 : 3; /* a match needs fewer edits than this */
 
     for (unsigned i = 0; i < n; i++) {
         unsigned d = strncasecmp(known[i], word, strlen(word)) == 0 && word[0] ? 1 : distance(word, known[i]);
