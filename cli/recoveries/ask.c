@@ -1,4 +1,7 @@
-/* ask.c - what clusterd knows of recoveries: rows of the audit trail, and what waits now. */
+/*
+ * ask.c - fetches the data about recoveries from clusterd: audit trail rows, and the VMs that are still
+ * waiting.
+ */
 #include "recoveries/recoveries.h"
 
 #include "request/client.h"
@@ -7,25 +10,25 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PAGES_MAX    1000 /* of 500 rows, or of what clusterd has searched at a time */
-#define PAGES_LATELY 8    /* for one line */
-#define SHOWN        10   /* of those before, where no time was asked for */
-#define WAITS_MAX    50   /* VMs whose reason is asked for */
+#define PAGES_MAX    1000 /* a page has up to 500 rows */
+#define PAGES_LATELY 8    /* page limit for the one-line summary */
+#define SHOWN        10   /* recoveries to find if no start time was given */
+#define WAITS_MAX    50   /* maximum number of VMs to run `explain vm` for */
 
-/* The rows that tell of recoveries, newest page first. */
+/* The audit trail rows about recoveries, newest page first. */
 struct rows {
     struct json_object *page[PAGES_MAX];
     unsigned pages;
-    int64_t before; /* where the older ones go on; 0: these are all */
+    int64_t before; /* index at which older rows continue; 0 if there are none */
 };
 
-/* What was asked for. */
+/* The parameters of a search. */
 struct wish {
     int64_t since_ms;
     const char *node, *vm;
-    size_t shown; /* so many are enough, where no time was given */
+    size_t shown; /* stop after this many recoveries, unless since_ms is set */
     unsigned pages;
-    bool quiet; /* it goes without where that fails */
+    bool quiet; /* do not print errors */
 };
 
 static int get(struct cli *c, const struct wish *w, const char *command, struct json_object *args,
@@ -74,7 +77,7 @@ static struct recoveries *read_rows(const struct rows *rows)
     return r;
 }
 
-/* "waits: S3: it may still run on node 'node3', which is unclean" */
+/* Records why a VM is waiting, taken from the "waits:" line of `explain vm`. */
 static void say_why(struct cli *c, struct recoveries *r, struct json_object *vm)
 {
     AUTO_JSON struct json_object *result = NULL;
@@ -91,7 +94,8 @@ static void say_why(struct cli *c, struct recoveries *r, struct json_object *vm)
     recoveries_waits(r, out_text(vm, "name"), out_text(vm, "owner"), why);
 }
 
-/* What is down now and should not be: only the state has that. */
+/* Adds the VMs that should be running but are down. The audit trail has no rows for that, so this uses the
+ * current state. */
 static void add_waiting(struct cli *c, const struct wish *w, struct recoveries *r, struct json_object *vms)
 {
     unsigned n = 0;
@@ -131,7 +135,7 @@ static struct json_object *search(struct cli *c, const struct wish *w, int *rc)
         *rc = read_page(c, w, &rows);
         enough = *rc != 0 || is_enough(&rows, w);
         if (*rc != 0 || (!enough && (w->since_ms != 0 || (rows.pages & (rows.pages - 1)) != 0))) {
-            continue; /* reading them all anew for each page would take long */
+            continue; /* parsing all rows again for every page would be slow */
         }
         r = read_rows(&rows);
         json_object_put(document);

@@ -1,11 +1,11 @@
-/* json.c - recoveries for programs, with what took longest. */
+/* json.c - converts recoveries to JSON, and finds the slowest step of each. */
 #include "recoveries/recoveries.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#define WORTH_MS 1000 /* what took less is not worth a remedy */
+#define WORTH_MS 1000 /* a shorter step gets no hint */
 
 static const char *how_key(enum recovery_how how)
 {
@@ -45,15 +45,15 @@ static void put_time(struct json_object *o, const char *key, int64_t ms)
     put_text_or_null(o, key, text);
 }
 
-/* ---- what took longest ---- */
+/* ---- the slowest step ---- */
 
 enum part { DETECT, CONFIRM, PLACE, TURN, START, GUEST, PARTS };
 
-/* Who is lost so late was given time to come back, say after a loss of the quorum (restart_grace_ms), or has
- * a clusterd that hung: corosync had nothing to do with it. */
+/* If detection took this long, the token timeout was not the cause. The node had a grace period
+ * (restart_grace_ms), for example after a loss of quorum, or its clusterd hung. */
 #define GIVEN_MS 15000
 
-/* What would shorten that part, where it is plain. */
+/* Returns a hint on how to shorten this step, or NULL if there is no obvious one. */
 static const char *remedy(const struct recovery *v, const struct recovered *last, enum part part)
 {
     switch (part) {
@@ -86,13 +86,13 @@ static const char *remedy(const struct recovery *v, const struct recovered *last
     return NULL;
 }
 
-/* When it was of use again, as far as that is known. */
+/* Returns when the VM was usable again: when its guest agent responded, or else when it started running. */
 static int64_t useful_ms(const struct recovered *p)
 {
     return p->guest_ms != 0 ? p->guest_ms : p->up_ms;
 }
 
-/* On the way of the VM that came up last: all others were waited for no longer. */
+/* Adds the slowest step of the VM that came up last, because that VM determines the recovery's duration. */
 static void put_slowest(struct json_object *o, const struct recovery *v)
 {
     static const char *const parts[PARTS] = {"detect", "confirm", "place", "turn", "start", "guest"};

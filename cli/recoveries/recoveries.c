@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LATE_MS     900000 /* a node that was back for longer has started what was its own */
-#define BEGIN_INDEX 10     /* nodes announce themselves so early in a trail that has all */
-#define TOGETHER_MS 5000   /* VMs that are started so soon after each other were down for one reason */
+#define LATE_MS     900000 /* a start this long after an event is not attributed to it */
+#define BEGIN_INDEX 10     /* a complete audit trail has its first node rows by this index */
+#define TOGETHER_MS 5000   /* VMs started within this time are assumed to share a cause */
 
-/* What only the text or the why of a row says. */
+/* Facts that can only be recognized from a row's text or reason. */
 enum phrase {
     REJECTED,
     LAST_CONTACT,
@@ -64,19 +64,19 @@ static const char *const phrases[PHRASES][WORDINGS] = {
     [NO_RESTART] = {"priority=none"},
 };
 
-/* How a VM was last, as far as the rows say it. */
+/* A VM's last known state, according to the rows so far. */
 struct known_vm {
     char vm[NAME_SIZE], starts_on[NAME_SIZE];
-    struct recovery *in; /* the last recovery that it was part of, as the part-th VM */
+    struct recovery *in; /* the VM's last recovery, where it is of[part] */
     unsigned part;
     int64_t up_ms, ended_ms;
-    uint64_t index; /* of the row that says how it ended */
+    uint64_t index; /* of the row that reports the VM's stop */
     char why[RECOVERY_TEXT];
 };
 
 struct known_node {
     char node[NAME_SIZE];
-    int64_t up_ms, down_ms; /* it joined, after a boot as far as rows say it; it was known to be off */
+    int64_t up_ms, down_ms; /* when it last joined after a boot, and was last known off */
     enum recovery_how how;
 };
 
@@ -89,17 +89,17 @@ struct recoveries {
     unsigned nodes;
     bool cut;
     bool begun;
-    int64_t gap_ms; /* rows are missing before the one of this time; 0: none are */
+    int64_t gap_ms; /* time of the first row after a gap in the trail, or 0 */
 };
 
-/* A row of the trail; texts are never NULL. */
+/* A row of the audit trail. Its strings are never NULL. */
 struct row {
     const char *kind, *node, *vm, *text, *why;
     int64_t ms;
     uint64_t index, op;
 };
 
-/* ---- small things ---- */
+/* ---- helpers ---- */
 
 static const char *text_of(struct json_object *e, const char *key)
 {
@@ -113,7 +113,8 @@ static void copy(char *out, size_t size, const char *text)
     (void)snprintf(out, size, "%s", text);
 }
 
-/* Where the text has the phrase; NULL: nowhere. *after, if given, is set to what follows it. */
+/* Returns the phrase's position in the text, or NULL. Sets *after, if given, to the text that follows the
+ * phrase. */
 static const char *find(const char *text, enum phrase phrase, const char **after)
 {
     for (unsigned i = 0; i < WORDINGS && phrases[phrase][i] != NULL; i++) {
@@ -144,7 +145,7 @@ static bool begins(const char *text, enum phrase phrase)
     return false;
 }
 
-/* The length of " (S3)" or " (C5, S6)" if the text begins with that and a clause ends there; else 0. */
+/* Returns the length of a leading rule citation such as " (S3)" or " (C5, S6)" that closes a clause, or 0. */
 static size_t rules_length(const char *text)
 {
     const char *at = text;
@@ -156,7 +157,7 @@ static size_t rules_length(const char *text)
     return at != text && at[0] == ')' && (at[1] == '\0' || at[1] == ';') ? (size_t)(at + 1 - text) : 0;
 }
 
-/* A why without its rule numbers: "text (S3)", or "S3: text" from older versions. */
+/* Copies a reason without its rule numbers: "text (S3)", or "S3: text" from older versions. */
 static void copy_plain(char *out, size_t size, const char *why)
 {
     size_t n = 0;
@@ -167,7 +168,7 @@ static void copy_plain(char *out, size_t size, const char *why)
     out[n] = '\0';
 }
 
-/* The n-th name in quotes; empty when there is none. */
+/* Copies the n-th name in single quotes, counting from 0. The result is empty if there is none. */
 static void quoted(const char *text, unsigned n, char out[NAME_SIZE])
 {
     const char *end;
@@ -235,7 +236,7 @@ static struct recovery *add_recovery(struct recoveries *r, const char *node, con
     return new;
 }
 
-/* The newest loss of a node. */
+/* Returns the node's most recent loss, or NULL. */
 static struct recovery *loss_of(const struct recoveries *r, const char *node)
 {
     for (unsigned i = r->n; i-- > 0;) {
@@ -272,7 +273,7 @@ static struct recovered *add_part(struct recoveries *r, struct recovery *v, cons
     return p;
 }
 
-/* What is under way to bring a VM up, if anything is. */
+/* Returns the VM's entry in a recovery that is still trying to start it, or NULL. */
 static struct recovered *open_part(struct recoveries *r, const char *vm)
 {
     const struct known_vm *known = known_vm(r, vm);
@@ -281,10 +282,10 @@ static struct recovered *open_part(struct recoveries *r, const char *vm)
     return p == NULL || p->state == RECOVERED_UP || p->closed ? NULL : p;
 }
 
-/* ---- a node is lost, and known to be off ---- */
+/* ---- node loss and fencing ---- */
 
-/* VMs that were just being started there: their starts go on, somewhere else. Of others no row says where
- * they are. */
+/* Adds the VMs that were starting on the lost node to its recovery, because their starts continue
+ * elsewhere. The rows do not say which other VMs were on the node. */
 static void lose_starts(struct recoveries *r, struct recovery *v)
 {
     for (unsigned i = 0; i < r->vms; i++) {
@@ -310,7 +311,7 @@ static void node_lost(struct recoveries *r, const struct row *e, const char *why
     const char *seconds = NULL, *heard = find(why, LAST_CONTACT, &seconds);
     char text[RECOVERY_TEXT];
 
-    if (v == NULL || v->how != HOW_OPEN) { /* else first its clusterd was gone, and now all of it is */
+    if (v == NULL || v->how != HOW_OPEN) { /* else the loss is already open: its clusterd failed first */
         v = add_recovery(r, e->node, e);
         v->heard_ms = heard != NULL ? e->ms - (int64_t)(1000 * strtod(seconds, NULL)) : 0;
         lose_starts(r, v);
@@ -319,7 +320,7 @@ static void node_lost(struct recoveries *r, const struct row *e, const char *why
     copy_plain(v->why, sizeof v->why, text);
 }
 
-/* Nothing of it can run from here on. */
+/* Records that the node is confirmed off, so no VM runs there any more. */
 static void node_gone(struct recoveries *r, const struct row *e, const char *node, enum recovery_how how)
 {
     struct recovery *v = loss_of(r, node);
@@ -338,7 +339,7 @@ static void node_up(struct recoveries *r, const struct row *e)
     struct recovery *v = loss_of(r, e->node);
     struct known_node *n = known_node(r, e->node);
 
-    if (!has(e->text, SAME_BOOT)) { /* else only its clusterd has begun anew */
+    if (!has(e->text, SAME_BOOT)) { /* else only its clusterd restarted */
         n->up_ms = e->ms;
     }
     if (v != NULL && v->how == HOW_OPEN) {
@@ -365,15 +366,15 @@ static void fence_begins(struct recoveries *r, const struct row *e)
     }
 }
 
-/* Which loss that fence is about. Rows of older versions name only the device, and who has asked it: of two
- * nodes that this one switches off at a time the first is taken to be first. */
+/* Returns the loss that a fencing result belongs to. Rows of older versions name only the device and the
+ * node that ran it; the oldest matching loss is then assumed. */
 static struct recovery *fenced(const struct recoveries *r, const struct row *e, const char *by,
                                const char *from)
 {
     const char *of = find(e->text, FENCED_NODE, NULL);
     char node[NAME_SIZE];
 
-    if (e->node[0] != '\0' && strcmp(e->node, from) != 0) { /* in older rows it is the node that has asked */
+    if (e->node[0] != '\0' && strcmp(e->node, from) != 0) { /* older rows have the node that ran the agent */
         return loss_of(r, e->node);
     }
 
@@ -399,7 +400,7 @@ static void fence_ends(struct recoveries *r, const struct row *e)
     quoted(e->text, 0, by);
     quoted(e->text, 1, from);
     v = fenced(r, e, by, from);
-    if (v == NULL || v->how != HOW_OPEN || strcmp(v->by, by) != 0) { /* it was for a loss that is over */
+    if (v == NULL || v->how != HOW_OPEN || strcmp(v->by, by) != 0) { /* the result is for an earlier loss */
         return;
     }
     v->by[0] = '\0';
@@ -413,9 +414,9 @@ static void fence_ends(struct recoveries *r, const struct row *e)
     }
 }
 
-/* ---- its VMs come up ---- */
+/* ---- restarting the VMs ---- */
 
-/* It ended by itself, and its node has said why. */
+/* Creates a recovery for a single VM that stopped unexpectedly, with the reason that its node reported. */
 static struct recovery *ended_alone(struct recoveries *r, const struct row *e, const struct known_vm *vm)
 {
     struct recovery *v = add_recovery(r, e->node, e);
@@ -428,7 +429,7 @@ static struct recovery *ended_alone(struct recoveries *r, const struct row *e, c
     return v;
 }
 
-/* The first word of a node that nobody has seen go, as in a blackout. */
+/* Creates a recovery for a node whose failure no other node detected, as after a power outage. */
 static struct recovery *went_unseen(struct recoveries *r, const struct row *e, const struct known_node *n)
 {
     struct recovery *v = add_recovery(r, e->node, e);
@@ -442,7 +443,8 @@ static struct recovery *went_unseen(struct recoveries *r, const struct row *e, c
     return v;
 }
 
-/* Nobody has seen how they ended; why stands for all that are started at about that time. */
+/* Returns the recovery for VMs whose stop was not observed. VMs that are restarted at about the same time
+ * share one, with the reason `why`. */
 static struct recovery *ended_together(struct recoveries *r, const struct row *e, const char *why)
 {
     struct recovery *v = loss_of(r, e->node);
@@ -457,8 +459,8 @@ static struct recovery *ended_together(struct recoveries *r, const struct row *e
     return v;
 }
 
-/* Why a VM is nowhere that is started now; NULL: it is no loss, say a drain has shut it down, or the rows
- * that tell of it were not read. */
+/* Returns the recovery that explains why a VM being started was not running. Returns NULL if there was no
+ * failure (for example, a drain shut the VM down), or if the relevant rows were not read. */
 static struct recovery *cause_of(struct recoveries *r, const struct row *e, const struct known_vm *vm)
 {
     const struct known_node *n = known_node(r, e->node);
@@ -527,7 +529,7 @@ static void job_begins(struct recoveries *r, const struct row *e)
     p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
     p->started_ms = p->started_ms ? p->started_ms : e->ms;
     copy(p->to, NAME_SIZE, e->node);
-    if (!has(e->why, NOT_RUNNING)) { /* else it is a new try at the same place */
+    if (!has(e->why, NOT_RUNNING)) { /* else it is a retry on the same node */
         copy_plain(p->place, sizeof p->place, e->why);
     }
 }
@@ -552,13 +554,13 @@ static void job_ends(struct recoveries *r, const struct row *e)
         p->up_ms = e->ms;
         p->state = RECOVERED_UP;
     } else if (has(e->text, JOB_FAILED)) {
-        p->state = RECOVERED_FAILED; /* until the next try */
+        p->state = RECOVERED_FAILED; /* until the next attempt */
         (void)snprintf(p->error, sizeof p->error, "node '%s': %.300s", e->node,
                        reason != NULL ? reason + strcspn(reason, " ") + 1 : "no reason given");
     }
 }
 
-/* It was seen to run, though the job that started it has not said so. */
+/* Marks the VM as up when its start operation succeeds, in case no job result reported it as running. */
 static void op_ends(struct recoveries *r, const struct row *e)
 {
     struct recovered *p = open_part(r, e->vm);
@@ -569,7 +571,7 @@ static void op_ends(struct recoveries *r, const struct row *e)
     }
 }
 
-/* An operator has other wishes for it than that it comes up. */
+/* Closes the VM's recovery, because an operator stopped or removed the VM. */
 static void given_up(struct recoveries *r, const struct row *e, const char *why)
 {
     struct recovered *p = open_part(r, e->vm);
@@ -581,7 +583,8 @@ static void given_up(struct recoveries *r, const struct row *e, const char *why)
     }
 }
 
-/* Not every guest has an agent; and one that answers again later has not just come up. */
+/* Records the guest agent's first response, if the guest has an agent. A much later response does not mark
+ * the end of the boot. */
 static void guest_answers(struct recoveries *r, const struct row *e)
 {
     const struct known_vm *known = known_vm(r, e->vm);
@@ -604,7 +607,7 @@ static void vm_ended(struct recoveries *r, const struct row *e)
     copy(vm->why, sizeof vm->why, cause);
 }
 
-/* ---- rows ---- */
+/* ---- dispatching rows ---- */
 
 static void of_node(struct recoveries *r, const struct row *e)
 {
@@ -652,7 +655,7 @@ void recoveries_row(struct recoveries *r, struct json_object *event)
                     .op = strtoull(text_of(event, "op"), NULL, 10)};
 
     if (has(e.text, REJECTED)) {
-        return; /* it has changed nothing */
+        return; /* a rejected event changed nothing */
     }
     if ((!r->begun && !r->cut && e.index > BEGIN_INDEX) || strcmp(e.kind, "missing") == 0) {
         r->gap_ms = e.ms;
@@ -675,17 +678,17 @@ void recoveries_waits(struct recoveries *r, const char *vm, const char *owner, c
     struct recovered *p = open_part(r, vm);
     struct recovery *v = loss_of(r, owner);
 
-    if (p == NULL && known->ended_ms != 0) { /* it has ended by itself, and nothing starts it again */
+    if (p == NULL && known->ended_ms != 0) { /* it stopped unexpectedly and is not being restarted */
         p = add_part(r, ended_alone(r, &(struct row){.node = owner}, known), vm, owner);
     }
-    /* Once its node is back, what keeps it down may be another thing. */
+    /* After the node has rejoined, the VM may be down for another reason. */
     if (p == NULL && v != NULL && v->how != HOW_ENDED && v->back_ms == 0 && part_of(v, vm) == NULL &&
         known_vm(r, vm)->up_ms <= v->lost_ms) {
         p = add_part(r, v, vm, owner);
     }
     if (p != NULL) {
         p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
-        p->closed = begins(why, NO_RESTART); /* its owner wants it so */
+        p->closed = begins(why, NO_RESTART); /* priority=none: it is meant to stay down */
         copy_plain(p->error, sizeof p->error, why);
     }
 }

@@ -1,4 +1,4 @@
-/* text.c - recoveries for people: a line that says how it went, then each VM. */
+/* text.c - prints recoveries as text: a summary line, then a table of the VMs. */
 #include "recoveries/recoveries.h"
 
 #include "output/output.h"
@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SHOWN_MS 50 /* "0.0 s" says nothing */
+#define SHOWN_MS 50 /* shorter steps are omitted, because they would print as "0.0 s" */
 
 static const char *how_text(struct json_object *v)
 {
@@ -34,7 +34,7 @@ static unsigned up_of(struct json_object *vms)
     return up;
 }
 
-/* "node3 lost 02:14:07, fenced after 0.6 s" */
+/* Prints, for example, "node3 lost at 02:14:07, fenced after 0.6 s". */
 static void say_lost(FILE *f, struct json_object *v)
 {
     const char *lost = out_text(v, "lost"), *node = out_text(v, "node");
@@ -59,7 +59,7 @@ static void say_lost(FILE *f, struct json_object *v)
     }
 }
 
-/* ", 12 of 12 VMs up after 9.4 s" */
+/* Prints, for example, ", 12 of 12 VMs up after 9.4 s". */
 static void say_up(FILE *f, struct json_object *v)
 {
     struct json_object *vms = out_get(v, "vms");
@@ -75,7 +75,7 @@ static void say_up(FILE *f, struct json_object *v)
     }
 }
 
-/* What a VM waits for, one after the other, with the times between which it does. */
+/* The steps of a VM's recovery in order, with the JSON keys of their start and end times. */
 static const struct {
     const char *part, *from, *until, *text;
 } parts[] = {{"detect", "heard", "lost", "to detect the failure"},
@@ -97,7 +97,7 @@ static void say_slowest(FILE *f, struct json_object *slowest)
     }
 }
 
-/* How long that part took for this VM; less than 0: that is not known. */
+/* Returns the duration of step i for this VM, or a negative number if it is unknown. */
 static int64_t part_ms(struct json_object *vm, size_t i)
 {
     return out_is_null(vm, parts[i].from) || out_is_null(vm, parts[i].until)
@@ -105,7 +105,7 @@ static int64_t part_ms(struct json_object *vm, size_t i)
                : out_time_ms(out_text(vm, parts[i].until)) - out_time_ms(out_text(vm, parts[i].from));
 }
 
-/* ": 0.6 s to know that it was off, 3.4 s to start (the slowest)" */
+/* Prints, for example, ": 0.6 s to select a node, 3.4 s to start the VM (slowest step)". */
 static void say_parts(FILE *f, struct json_object *vm)
 {
     const char *before = ": ";
@@ -125,7 +125,7 @@ static void say_parts(FILE *f, struct json_object *vm)
     }
 }
 
-/* "; up on node2 after 4.1 s", and where that time went */
+/* Prints, for example, "; up on node2 after 4.1 s", followed by the duration of each step. */
 static void say_vm(FILE *f, struct json_object *o, struct json_object *slowest)
 {
     if (!out_is_null(o, "up")) {
@@ -187,7 +187,7 @@ static void print_vms(struct json_object *vms)
 {
     static const char *const titles[] = {"VM",    "STATE", "NODE",       "PLACEMENT", "QUEUED",
                                          "START", "TOTAL", "GUEST BOOT", "REASON"};
-    bool guests = any_guest(vms); /* their agents have answered */
+    bool guests = any_guest(vms); /* whether any guest agent responded */
     struct table *t = table_new(guests ? 9 : 8);
 
     for (size_t i = 0; i < 9; i++) {
