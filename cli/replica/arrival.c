@@ -9,7 +9,7 @@
 #include "received.h"
 #include "request/wait.h"
 
-/* ---- which replica, and which of its points ---- */
+/* ---- selecting the replica and recovery point ---- */
 
 static int refuse_unknown(struct cli *c, const char *name)
 {
@@ -17,7 +17,7 @@ static int refuse_unknown(struct cli *c, const char *name)
     char hint[400] = "to list the replicas, run this command on a node that has their volume mounted: "
                      "clusterctl replica list";
 
-    if (strcmp(out_text(sent, "state"), "taken-over") == 0) { /* it is to come home */
+    if (strcmp(out_text(sent, "state"), "taken-over") == 0) { /* the user wants a failback */
         (void)snprintf(hint, sizeof hint,
                        "the VM was failed over to site '%s', which must first replicate it back here; at "
                        "that site, run: clusterctl replica add %s --to THIS_SITE",
@@ -27,7 +27,8 @@ static int refuse_unknown(struct cli *c, const char *name)
     return cli_refuse(c, RC_NOT_FOUND, hint, "this site has no replica of VM '%s'", name);
 }
 
-/* The only one of that name: 0 and *found (borrowed), or the code of the printed error. */
+/* Selects the only replica with this name. Returns 0 and sets *found (borrowed), or the code of the
+ * printed error. */
 static int choose(struct cli *c, const char *name, struct json_object *received, struct json_object **found)
 {
     const char *from = cli_value(c, "from");
@@ -97,7 +98,7 @@ struct json_object *arrival_show(struct cli *c, const char *name)
     return vm;
 }
 
-/* {KEY: VALUE} without those that are empty. Owned by the caller. */
+/* Returns a copy of the settings without the null values, owned by the caller. */
 static struct json_object *known_settings(struct json_object *settings)
 {
     struct json_object *set = json_object_new_object();
@@ -121,10 +122,10 @@ int arrival_add(struct cli *c, const char *name, struct json_object *answer, str
     int rc;
 
     put_json(args, "set", known_settings(settings));
-    if (out_get(answer, "saved") != NULL) { /* it goes on with its memory */
+    if (out_get(answer, "saved") != NULL) { /* the VM resumes from saved memory */
         put_json(args, "saved", json_object_get(out_get(answer, "saved")));
     } else {
-        put_int(args, "saved", 0); /* tells the daemon that it is no new VM */
+        put_int(args, "saved", 0); /* shows the daemon that the VM is not new */
     }
     rc = client_call(c, "vm add", args, &result, &err);
     if (rc != 0) {
@@ -133,7 +134,7 @@ int arrival_add(struct cli *c, const char *name, struct json_object *answer, str
     for (size_t i = 0; i < out_length(out_get(result, "adapted")); i++) {
         const char *line = text_at(out_get(result, "adapted"), i);
 
-        if (strstr(line, "is not available on") != NULL) { /* how this cluster's hosts differ */
+        if (strstr(line, "is not available on") != NULL) { /* something that this cluster's hosts lack */
             cli_note(c, "%s: %s", name, out_clean(line));
         }
     }

@@ -19,7 +19,8 @@ int replicas_call(const char *action, struct json_object *request, long timeout_
     return asked.result != NULL ? 0 : err->rc;
 }
 
-/* The request about a volume: {PATH: {"volume", "vms", "sites"}}. */
+/* Returns a volume's request in `volumes`, which is {PATH: {"volume", "vms", "sites"}}. Creates the
+ * request if needed. */
 static struct json_object *about(struct json_object *volumes, const char *path)
 {
     struct json_object *o = out_get(volumes, path);

@@ -19,7 +19,7 @@
 
 extern char **environ;
 
-/* What needs the line to another site is the replicator's. */
+/* The action "go" connects to the other site, so the replicator program runs it. */
 static const char *program_of(const char *action)
 {
     if (strcmp(action, "go") == 0) {
@@ -37,7 +37,7 @@ static int spawn(const char *action, int in, int out, pid_t *pid)
     int rc = posix_spawn_file_actions_init(&files);
 
     (void)sigemptyset(&interrupt);
-    (void)sigaddset(&interrupt, SIGINT); /* which we ignore, and it does not */
+    (void)sigaddset(&interrupt, SIGINT); /* clusterctl ignores SIGINT, but the child must not */
     rc = rc ? rc : posix_spawnattr_init(&how);
     rc = rc ? rc : posix_spawnattr_setsigdefault(&how, &interrupt);
     rc = rc ? rc : posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGDEF);
@@ -49,7 +49,7 @@ static int spawn(const char *action, int in, int out, pid_t *pid)
     return rc;
 }
 
-/* True: it was ended, for it is not to go on. */
+/* Waits for the process. Returns true if it was killed because goes_on() returned false. */
 static bool wait_for(struct cli *c, pid_t pid, bool (*goes_on)(struct cli *c), int *status)
 {
     const struct sigaction ignore = {.sa_handler = SIG_IGN};

@@ -9,9 +9,9 @@
 #include "request/query.h"
 #include "received.h"
 
-#define MOVE_MS 86400000 /* terabytes to a slow volume */
+#define MOVE_MS 86400000 /* one day, for copying terabytes to a slow volume */
 
-/* Owned by the caller; empty where nothing is received. */
+/* Returns the reply to `site list` (owned by the caller), or NULL if the query fails. */
 static struct json_object *list_sites(struct cli *c)
 {
     struct json_object *result = NULL;
@@ -38,7 +38,7 @@ bool replica_storage_is_meant(struct cli *c)
     return is;
 }
 
-/* Its folder on the volume that all replicas of its site have. */
+/* Writes the replica's default directory, on the volume that receives its site's replicas. */
 static void name_home(struct cli *c, struct json_object *replica, char *out, size_t size)
 {
     struct json_object *result = list_sites(c), *sites = out_get(result, "sites");

@@ -1,12 +1,10 @@
-/*
- * replica_storage.h - `vm migrate --storage` at the site that has a VM's replica: it goes to another volume.
- */
+/* replica_storage.h - `vm migrate --storage` at the replica site, which moves a replica to another volume. */
 #ifndef CLI_REPLICA_STORAGE_H
 #define CLI_REPLICA_STORAGE_H
 
 #include "cli.h"
 
-/* The one VM that the command line names is not this cluster's, and a replica of it is here. */
+/* Whether the command line names a single VM that exists here only as a received replica. */
 bool replica_storage_is_meant(struct cli *c);
 int replica_storage_move(struct cli *c);
 

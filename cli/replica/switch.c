@@ -9,11 +9,11 @@
 #include "received.h"
 #include "common/units.h"
 
-#define CALL_MS   1800000 /* what has come and is not in the images yet is brought there first */
-#define BUSY_MS   120000  /* changes that are being received are waited for */
-#define BEAT_MS   400     /* faster than WISH_BEAT_MS */
-#define HEAR_MS   20000   /* a site that answers has said something by then */
-#define SILENT_MS 600000  /* one that goes on says something so often */
+#define CALL_MS   1800000 /* includes applying received data that is not in the images yet */
+#define BUSY_MS   120000  /* how long to wait for an update that is being received */
+#define BEAT_MS   400     /* poll interval; shorter than WISH_BEAT_MS */
+#define HEAR_MS   20000   /* time for the primary site's first response */
+#define SILENT_MS 600000  /* longest allowed gap between its later responses */
 
 int switch_call(struct cli *c, const char *action, struct json_object *request, struct json_object **result,
                 struct err *err)
@@ -28,13 +28,13 @@ int switch_call(struct cli *c, const char *action, struct json_object *request, 
     return rc;
 }
 
-/* ---- asking for it ---- */
+/* ---- requesting the handover ---- */
 
 struct asking {
     struct cli *c;
     const char *name, *site;
     struct json_object *request; /* {"folder", "wish"} */
-    int64_t begun, last;         /* last: when that site was heard; 0: not yet */
+    int64_t begun, last;         /* last: time of the site's last response, or 0 */
     int64_t said_ms;
     char said[400];
 };
@@ -48,7 +48,8 @@ static int refuse_late(struct asking *a, const char *why)
         "%s: site '%s' %s", a->name, a->site, why);
 }
 
-/* 1: it is to be asked again; 0: out is filled; or the code of the printed error. */
+/* Evaluates the primary site's latest response. Returns 1 to poll again, 0 when done, or the code of the
+ * printed error. *out is filled only if the VM was handed over. */
 static int judge(struct asking *a, struct json_object *answer, struct switched *out)
 {
     const char *state = out_text(answer, "state"), *said = out_text(answer, "said");
@@ -99,7 +100,8 @@ static int await(struct asking *a, struct switched *out)
     return rc;
 }
 
-/* Else it would be stopped there, and wait for a place here. */
+/* Checks that a node has enough free memory. Otherwise the VM would stop at the primary site, but could
+ * not start here. */
 static int check_room(struct cli *c, const char *name, int64_t needs_mib)
 {
     struct json_object *result = NULL, *nodes;
@@ -185,9 +187,9 @@ void switch_end(struct cli *c, struct json_object *replica, bool taken)
     }
 }
 
-/* ---- and back ---- */
+/* ---- reverse replication ---- */
 
-/* Whether VMs can be replicated to that site. */
+/* Whether this cluster can send replicas to the site. */
 static bool is_open(struct cli *c, const char *site)
 {
     struct json_object *result = NULL, *sites;

@@ -1,29 +1,33 @@
 /*
- * switch.h - a VM of another site is wanted here: its own site shuts it down, sends what it has written last,
- * and gives it away (H1). agents/replica/protocol/failover_request.h says how the two hear of each other.
+ * switch.h - planned failover: asks the primary site to shut a VM down, send its last writes, and hand it
+ * over (H1).
+ *
+ * agents/replica/protocol/failover_request.h describes how the two sites communicate.
  */
 #ifndef CLI_SWITCH_H
 #define CLI_SWITCH_H
 
 #include "cli.h"
 
-/* replica: as replicas_look() has it. */
+/* The result of a handover. In the functions below, `replica` is an entry from replicas_look(). */
 struct switched {
-    int64_t wish;     /* by which it was given; 0: its own site does not answer */
-    bool ran;         /* it did, before that */
-    int64_t still_ms; /* it comes with its memory, and stands still since then (ms since 1970); 0: it boots */
+    int64_t wish;     /* ID of the granted request; 0 if the primary site did not respond */
+    bool ran;         /* the VM was running before the handover */
+    int64_t still_ms; /* live: when the VM was paused (ms since 1970); 0 if it must boot */
 };
 
-/* Whether it could go on here with its memory. 0, or the code of the printed error. */
+/* Checks that the VM could resume here from its memory. Returns 0, or the code of the printed error. */
 int switch_check(struct cli *c, struct json_object *replica);
-/* Asks for the VM, and waits. 0, or the code of the printed error: then it stays where it is. */
+/* Requests the VM and waits for the handover. Returns 0, or the code of the printed error; the VM then
+ * stays at its site. */
 int switch_ask(struct cli *c, struct json_object *replica, struct switched *out);
-/* It is this site's now; or (taken: false) its own site may start it again. */
+/* Closes the request: the VM now belongs to this site, or, if `taken` is false, the primary site may start
+ * it again. */
 void switch_end(struct cli *c, struct json_object *replica, bool taken);
-/* Replicates it to where it came from, in the same way. */
+/* Replicates the VM back to the site that it came from, with the same settings. */
 void switch_reverse(struct cli *c, struct json_object *replica);
 
-/* replicas_call() about the replica, with patience for whoever else is at work there. */
+/* Like replicas_call(), but retries while another process is working on the replica. */
 int switch_call(struct cli *c, const char *action, struct json_object *request, struct json_object **result,
                 struct err *err);
 

@@ -12,11 +12,11 @@
 
 #define LOOK_MS        1000
 #define OUTCOME_MS     120000
-#define HANDOVER_S     5 /* of a live migration: the last changes, and the start at the other site */
-#define LOAD_RATE      (500u << 20) /* bytes per second at which that site is assumed to load the memory */
-#define NOTHING_TO_ASK 2            /* judge(): that site has nothing of the VM yet */
+#define HANDOVER_S     5            /* seconds to send the last changes and start the VM at the other site */
+#define LOAD_RATE      (500u << 20) /* assumed bytes per second for loading the memory at that site */
+#define NOTHING_TO_ASK 2            /* result of judge(): a dry run for a VM without a replica */
 
-/* A VM that goes. */
+/* A VM that is being migrated to another site. */
 struct leaver {
     struct cli *c;
     const char *name, *site;
@@ -48,7 +48,7 @@ static int add_replica(const struct leaver *l)
     return rc;
 }
 
-/* The figures of its cycles, which the replica gets as a member; borrowed from it. */
+/* Reads the replica's statistics into its member "figures", and returns that member (borrowed). */
 static struct json_object *figures_of(struct json_object *replica)
 {
     AUTO_JSON struct json_object *list = json_object_new_array();
@@ -58,7 +58,7 @@ static struct json_object *figures_of(struct json_object *replica)
     return out_get(replica, "figures");
 }
 
-/* How far the first copy is, each time that it has got on. */
+/* Prints the progress of the initial copy if it has changed. */
 static void tell(struct leaver *l, struct json_object *replica)
 {
     struct json_object *figures = figures_of(replica);
@@ -91,14 +91,14 @@ static void tell_live_time(const struct leaver *l, int64_t memory, int64_t rate)
     }
 }
 
-/* The memory is all that has to cross the line while it stands still. */
+/* Prints the estimated downtime. Only the memory has to be transferred while the VM is paused. */
 static void tell_time(const struct leaver *l, struct json_object *vm)
 {
     int64_t memory = out_int(vm, "memory_mib") << 20;
     int64_t rate = out_is_null(vm, "replica") ? 0 : out_int(figures_of(out_get(vm, "replica")), "line_rate");
 
     if (out_is_null(vm, "node")) {
-        return; /* it is not running */
+        return; /* the VM is not running */
     }
     cli_note(l->c, "%s: method: %s", l->name,
              cli_flag(l->c, "live") ? "live; the memory is sent while the VM runs"
@@ -118,7 +118,8 @@ static void tell_time(const struct leaver *l, struct json_object *vm)
     }
 }
 
-/* Whether the replica can be built upon: 1: not yet; 0; or the code of the printed error. */
+/* Checks whether the VM's replica is ready, and creates it if it is missing. Returns 0 if it is ready, 1
+ * if not yet, NOTHING_TO_ASK, or the code of the printed error. */
 static int judge(struct leaver *l, struct json_object *vm)
 {
     struct json_object *replica = out_get(vm, "replica");
@@ -176,7 +177,7 @@ static int wait_for_copy(struct leaver *l)
     return rc;
 }
 
-/* False if the lookup fails. */
+/* Also returns false if the query fails. */
 static bool replica_state_is(const struct leaver *l, const char *state)
 {
     AUTO_JSON struct json_object *replica = NULL;
@@ -187,8 +188,9 @@ static bool replica_state_is(const struct leaver *l, const char *state)
 }
 
 /*
- * H1: once the VM is handed over, the other site finishes the migration even without this command. After an
- * interrupt or a lost connection, returns 0 and *result if that happened, or else the error in err.
+ * Finds out the result after an interrupt or a lost connection. Once the VM is handed over, the other site
+ * finishes the migration without this command (H1). Returns 0 and sets *result if that happened, otherwise
+ * the code in `err`.
  */
 static int await_outcome(const struct leaver *l, struct json_object **result, struct err *err)
 {
@@ -265,7 +267,7 @@ static int move(struct cli *c, const char *name, struct json_object *moved)
     return rc == NOTHING_TO_ASK ? 0 : rc != 0 ? rc : go(&l, moved);
 }
 
-/* All that means something else. */
+/* Refuses options that belong to other kinds of migration. */
 static int check_options(struct cli *c)
 {
     static const char *const others[] = {"to", "storage", "disk", "to-host", "pool", "quick", "keep"};
