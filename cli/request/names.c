@@ -14,7 +14,8 @@
 
 #define DIGITS "0123456789"
 
-/* For each type: the query that lists its objects, the list in the answer, and the member with the name. */
+/* For each type: the query that lists its objects, the list's key in the reply, and the member with the
+ * name. */
 static const struct source {
     const char *query, *list, *member, *noun;
 } sources[] = {
@@ -58,7 +59,8 @@ struct json_object *names_list(struct cli *c, enum arg_type type, struct err *er
 
 /* ---- suggestions ---- */
 
-/* The words of pcs, crm, virsh and qm. Their spelling misleads: "move" is two letters from "remove". */
+/* Equivalents of words from pcs, crm, virsh and qm. Spelling alone would mislead: "move" is close to
+ * "remove". */
 static const struct {
     const char *ours, *theirs;
 } synonyms[] = {
@@ -77,7 +79,7 @@ static const struct {
     {"fence", "stonith"},
     {"rule", "constraint"},
     {"option", "property"},
-    {"", "restart|reboot|reset|stop"}, /* not typing errors for start, set or setup */
+    {"", "restart|reboot|reset|stop"}, /* not typos of start, set or setup */
     /* options */
     {"live", "online"},
     {"to", "target|node"},
@@ -137,8 +139,8 @@ static bool same_digits(const char *a, const char *b)
     }
 }
 
-/* The existing name that the word probably means, or NULL. node4 is another host and not a typo of node1,
- * and neither is b one of a: a wrong suggestion could make an operator fence or stop the wrong one. */
+/* Returns the existing name that the word probably means, or NULL. node4 is not treated as a typo of
+ * node1, nor b of a, because a wrong suggestion could make an operator fence or stop the wrong object. */
 static const char *similar(struct json_object *names, const char *word)
 {
     const char **known = calloc(out_length(names) + 1, sizeof *known), *found;
@@ -156,7 +158,7 @@ static const char *similar(struct json_object *names, const char *word)
     return found;
 }
 
-/* The command line with `--option name` in place of the misplaced word. */
+/* Returns the command line with `--option name` in place of the misplaced word. */
 static struct cli_text corrected(const struct cli *c, const char *word, const char *option, const char *name)
 {
     struct cli_text t = cli_format("clusterctl %s", c->command->name);
@@ -180,7 +182,7 @@ static struct cli_text corrected(const struct cli *c, const char *word, const ch
     return strlen(t.text) < 300 ? t : cli_format("--%s %s", option, name);
 }
 
-/* The existing object of the option's type that the word names; empty if there is none. */
+/* Returns the existing object of the option's type that the word names, or "". */
 static struct cli_text named_by(struct cli *c, const struct command_arg *a, const char *word)
 {
     bool has_names = source_of(a->type)->noun != NULL;
@@ -190,7 +192,8 @@ static struct cli_text named_by(struct cli *c, const struct command_arg *a, cons
     return cli_format("%s", name != NULL && nearest_is_same(word, name) ? name : "");
 }
 
-/* `vm migrate web1 node2`, `--possible node1 node2`: the word belongs to one of the command's options. */
+/* Suggests a fix if the word belongs to one of the command's options, as in `vm migrate web1 node2` or
+ * `--possible node1 node2`. */
 static bool suggest_option(struct cli *c, const char *word, struct err *err)
 {
     struct cli_text name;
@@ -226,7 +229,7 @@ static void suggest_name(struct cli *c, const struct command_arg *a, struct json
     }
 }
 
-/* clusterd quotes the key as value_put_setting() has spelled it. */
+/* Suggests a similar key. The error message quotes the key as value_put_setting() normalized it. */
 static void suggest_key(const struct cli *c, bool of_vm, struct err *err)
 {
     unsigned n;
@@ -258,7 +261,7 @@ static void suggest_list(const struct command_arg *a, const char *word, struct e
     }
 }
 
-/* text: one name, or several with commas. */
+/* `text` is one name or a comma-separated list. */
 static void suggest_for(struct cli *c, const struct command_arg *a, const char *text, struct err *err)
 {
     const char *noun = a != NULL ? source_of(a->type)->noun : NULL;
@@ -323,7 +326,8 @@ static void describe_unknown(struct cli *c, const struct command_arg *a, struct 
     }
 }
 
-/* Reports errors as the command itself does: one for each name. names NULL: *err says why there are none. */
+/* Reports one error per unknown name, as the command itself would. If `names` is NULL, *err says why the
+ * query failed. */
 static int refuse_unknown(struct cli *c, const struct command_arg *a, struct json_object *names,
                           struct err *err)
 {
@@ -350,7 +354,7 @@ static int refuse_unknown(struct cli *c, const struct command_arg *a, struct jso
     return rc;
 }
 
-/* A dry run still prints its plan, which has a row for each unknown VM. */
+/* Only warns about unknown names, because a dry run still prints its plan, with a row for each unknown VM. */
 static void warn_unknown(struct cli *c, const struct command_arg *a, struct json_object *names,
                          struct err *err)
 {
@@ -373,12 +377,12 @@ int names_check(struct cli *c)
         cli_flag(c, "from-host")) {
         return 0;
     }
-    /* clusterd checks a single name, and all nodes of a dry run. */
+    /* clusterd itself checks a single name, and all nodes of a dry run. */
     if ((c->args == 1 && strchr(c->arg[0], ',') == NULL) || (a->type == ARG_NODE && cli_flag(c, "dry-run"))) {
         return 0;
     }
     names = names_list(c, a->type, &err);
-    if (names == NULL && strcmp(c->command->name, "vm start") == 0) { /* one error, as in the releases */
+    if (names == NULL && strcmp(c->command->name, "vm start") == 0) { /* one error, as in earlier releases */
         return cli_fail(c, &err, "cannot list the VMs");
     }
     if (cli_flag(c, "dry-run")) {

@@ -1,4 +1,4 @@
-/* outcome.c - what became of a batch: its errors, and the document or the words at its end. */
+/* outcome.c - reports the results of a batch: its errors, and the final document or text. */
 #include "outcome.h"
 
 #include <stdio.h>
@@ -19,7 +19,7 @@ void outcome_error(struct batch *b, const char *name, const struct err *err)
     (void)snprintf(msg, sizeof msg, "cannot %s%s%s%s", b->verb, name ? " '" : "", name ? name : "",
                    name ? "'" : "");
     cli_reason(msg, sizeof msg, err->msg);
-    if (name == NULL && err->rc == RC_TIMED_OUT) { /* only the wait has ended; nothing has failed */
+    if (name == NULL && err->rc == RC_TIMED_OUT) { /* only the wait timed out; nothing has failed */
         (void)snprintf(msg, sizeof msg, "%s", err->msg);
     }
     if (!b->quiet) {

@@ -1,22 +1,23 @@
-/*
- * outcome.h - what became of a batch (wait.h).
- */
+/* outcome.h - reports the results of a batch of operations (wait.h). */
 #ifndef CLI_OUTCOME_H
 #define CLI_OUTCOME_H
 
 #include "wait.h"
 
-/* Prints (for people) or keeps (for programs) what went wrong with one object. name may be NULL. */
+/* Reports an error about one object: prints it, or keeps it for the JSON or XML document. `name` may be
+ * NULL. */
 void outcome_error(struct batch *b, const char *name, const struct err *err);
-/* The failures among what ended. */
+/* Reports an error for each operation that finished without success. */
 void outcome_judge(struct batch *b);
-/* Prints the operations as begun. */
+/* Prints that the operations were submitted or scheduled. */
 void outcome_begun(struct batch *b);
-/* Prints the document for programs; extra (taken over, may be NULL): more members. */
+/* Prints the JSON or XML document. `extra` has additional members or is NULL; this function takes
+ * ownership of it. */
 void outcome_print(struct batch *b, bool several, struct json_object *extra);
-/* What still runs, as "911 912"; "--all" when there are too many to type. */
+/* Writes the IDs of the unfinished operations, such as "911 912", or "--all" if they do not fit. */
 void outcome_running(struct batch *b, char *out, size_t size);
-/* D10: it is a start that was refused because of an image, which an operator can confirm. */
+/* Whether the operation is a start that was refused because of a disk image, and that an operator can
+ * confirm (D10). */
 bool outcome_needs_confirmation(struct json_object *op);
 
 #endif

@@ -1,4 +1,4 @@
-/* progress.c - what people are told of operations while they go on. */
+/* progress.c - shows the progress of operations. */
 #include "progress.h"
 
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "output/output.h"
 
 #define BAR_WIDTH 30
-#define WAITS_MS  1500 /* a wait that lasts so long is said */
+#define WAITS_MS  1500 /* shorter waits are not reported */
 #define TELL_MS   30000
 
 bool progress_ended(struct json_object *op)
@@ -67,7 +67,8 @@ void progress_describe(struct json_object *op, char *out, size_t size)
     }
 }
 
-/* The reason of a failure stands in the error that follows; that of a part of a drain only here. */
+/* Prints an operation's result. Adds the error only for a sub-operation, such as a drain's migration; a
+ * top-level error is printed later. */
 static void say_end(struct json_object *op, const char *indent)
 {
     const char *state = out_text(op, "state");
@@ -119,7 +120,7 @@ static void draw(struct progress *p, struct json_object *op)
     (void)fflush(stdout);
     if (out_is_null(op, "progress")) {
         (void)fprintf(stderr, "\r\033[K%.60s  %s  %s", what, out_text(op, "state"), lasted);
-    } else if (progress_copied(op, copied)[0] != '\0') { /* it fills the line */
+    } else if (progress_copied(op, copied)[0] != '\0') { /* too long to add a bar */
         (void)fprintf(stderr, "\r\033[K%.40s %3.0f %%  %s", what, part * 100, copied);
     } else {
         (void)fprintf(stderr, "\r\033[K%.60s  [%s] %3.0f %%  %s", what, bar, part * 100, lasted);
@@ -127,7 +128,8 @@ static void draw(struct progress *p, struct json_object *op)
     p->drawn = true;
 }
 
-/* A part has failed as an earlier try of it did: that was said. */
+/* Whether the same error was already printed for an earlier attempt on this VM. Records the error
+ * otherwise. */
 static bool fails_again(struct progress *p, struct json_object *op)
 {
     char key[600];
@@ -143,7 +145,7 @@ static bool fails_again(struct progress *p, struct json_object *op)
     return false;
 }
 
-/* Says what is new about an operation: that it runs (where there is no bar), and its end. */
+/* Prints, once each, that an operation is running (unless there is a bar) and that it has finished. */
 static void say(struct progress *p, struct json_object *op, const char *indent)
 {
     const char *id = out_text(op, "id");
@@ -167,7 +169,7 @@ static void say(struct progress *p, struct json_object *op, const char *indent)
     (void)fflush(stdout);
 }
 
-/* Says something once, and only when it does not pass by itself within after_ms. */
+/* Prints a message once, and only after the condition has lasted for after_ms. */
 static void say_once(struct progress *p, const char *indent, const char *who, const char *what,
                      const char *text, int64_t after_ms)
 {
@@ -196,7 +198,7 @@ void progress_say_busy(struct progress *p, const char *vm)
     say_waits(p, "", vm, "another operation on this VM is in progress");
 }
 
-/* What was done that a live migration ends. */
+/* Prints the steps taken to make a live migration converge. */
 static void say_steps(struct progress *p, struct json_object *op, const char *indent)
 {
     struct json_object *list = out_get(op, "steps");
@@ -215,7 +217,8 @@ static void say_steps(struct progress *p, struct json_object *op, const char *in
 static void say_blocked(struct progress *p, struct json_object *op)
 {
     struct json_object *list = out_get(op, "blocked");
-    bool stay = strcmp(out_text(op, "kind"), "volume-drain") == 0; /* it does not try them again */
+    bool stay =
+        strcmp(out_text(op, "kind"), "volume-drain") == 0; /* a volume drain does not retry these VMs */
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
@@ -228,7 +231,8 @@ static void say_blocked(struct progress *p, struct json_object *op)
     }
 }
 
-/* What would let VMs leave that a drain cannot move. When it has ended, nothing passes by itself any more. */
+/* Prints hints for the VMs that a drain cannot move. After the drain has finished, prints them without
+ * delay. */
 static void say_remedies(struct progress *p, struct json_object *op)
 {
     struct json_object *list = out_get(op, "remedies");
@@ -272,7 +276,7 @@ void progress_say(struct progress *p, struct json_object *op)
     say(p, op, "");
 }
 
-/* The operation to draw: the first part that runs, else itself. */
+/* Returns the operation to draw: the first running sub-operation, or else `op` itself. */
 static struct json_object *to_draw(struct json_object *op)
 {
     struct json_object *parts = out_get(op, "operations");
@@ -287,7 +291,7 @@ static struct json_object *to_draw(struct json_object *op)
     return op;
 }
 
-/* Where there is no bar, a line now and then says how far a long copy is. */
+/* Without a bar, periodically prints a line with the progress of a long copy. */
 static void tell_copied(struct progress *p, struct json_object *op)
 {
     int64_t now = client_now_ms();

@@ -1,6 +1,6 @@
 /*
- * progress.h - what people are told of operations while they go on: a line when one begins and when it ends,
- * or on a terminal a bar.
+ * progress.h - shows the progress of operations: a line when each begins and finishes, or a progress bar
+ * on a terminal.
  */
 #ifndef CLI_PROGRESS_H
 #define CLI_PROGRESS_H
@@ -11,29 +11,30 @@
 #include <stdint.h>
 
 struct progress {
-    bool quiet;               /* nothing is said */
-    bool bar;                 /* a terminal: one line is redrawn */
-    bool drawn;               /* that line stands on the screen */
-    struct json_object *said; /* owned; ids whose end was said -> true; ids whose start was said -> false */
-    int64_t told_ms;          /* where there is no bar: when it was last said how much is copied */
+    bool quiet; /* print nothing */
+    bool bar;   /* output is a terminal, so draw a progress bar */
+    bool drawn; /* the bar is currently on the screen */
+    struct json_object
+        *said;       /* owned; by operation ID: true if its end was printed, false if only its start */
+    int64_t told_ms; /* without a bar: when the copy's progress was last printed */
 };
 
 void progress_init(struct progress *p, bool quiet);
 void progress_fini(struct progress *p);
-/* Says what is new about an operation and its parts, and for what they wait. */
+/* Prints any news about an operation and its sub-operations, including what they wait for. */
 void progress_say(struct progress *p, struct json_object *op);
-/* Says that a VM is busy, so that it is asked again later. */
+/* Prints that a request is waiting because the VM has another operation in progress. */
 void progress_say_busy(struct progress *p, const char *vm);
-/* Draws the bar of an operation, or of the part of it that runs; progress_wipe() takes it away. */
+/* Draws the bar for an operation, or for its running sub-operation. progress_wipe() erases the bar. */
 void progress_draw(struct progress *p, struct json_object *op);
 void progress_wipe(struct progress *p);
 
 bool progress_ended(struct json_object *op);
 bool progress_is_update(struct json_object *op);
-/* "4.2 GiB of 10.0 GiB, 110.0 MiB/s, done about 14:32:10" of one that copies; "" where that is not known.
- * Returns out. */
+/* Writes a copy's progress, such as "4.2 GiB of 10.0 GiB, 110.0 MiB/s, ETA 14:32:10", or "" if it is
+ * unknown. Returns `out`. */
 const char *progress_copied(struct json_object *op, char out[128]);
-/* "web1: live-migrate node1 -> node2" */
+/* Writes a short description, such as "web1: live-migrate node1 -> node2". */
 void progress_describe(struct json_object *op, char *out, size_t size);
 
 #endif

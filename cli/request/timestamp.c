@@ -6,7 +6,7 @@
 
 #include "common/units.h"
 
-/* "now", "2h", "-2h", "2 hours ago", "in 2 hours". */
+/* Parses a relative time: "now", "2h", "-2h", "2 hours ago" or "in 2 hours". */
 static bool read_relative(const char *text, time_t now, enum tense tense, int64_t *ms)
 {
     size_t len = strlen(text);
@@ -34,7 +34,8 @@ static bool read_relative(const char *text, time_t now, enum tense tense, int64_
     return true;
 }
 
-/* Changes the date of *tm, which is today. Returns the rest of the text, or NULL if it begins with no day. */
+/* Parses a day into *tm, which holds today's date on entry. Returns the rest of the text, or NULL if it
+ * does not begin with a day. */
 static const char *read_day(const char *text, struct tm *tm)
 {
     static const char *const days[] = {"yesterday", "today", "tomorrow"};
@@ -57,8 +58,8 @@ static const char *read_day(const char *text, struct tm *tm)
     return rest;
 }
 
-/* "Sat" or "Saturday", which moves *tm to the next such day or today. Returns the rest of the text, or NULL.
- */
+/* Parses "Sat" or "Saturday", and advances *tm to that weekday unless it is today. Returns the rest of the
+ * text, or NULL. */
 static const char *read_weekday(const char *text, struct tm *tm)
 {
     struct tm day = {0};
@@ -70,7 +71,8 @@ static const char *read_weekday(const char *text, struct tm *tm)
     return rest;
 }
 
-/* "14:00", "14:00:30" or "14:00:30.250"; the fraction is ignored. Returns the rest of the text, or NULL. */
+/* Parses "14:00", "14:00:30" or "14:00:30.250", ignoring the fraction. Returns the rest of the text, or
+ * NULL. */
 static const char *read_clock(const char *text, struct tm *tm)
 {
     text = strptime(text, "%H:%M", tm);
@@ -80,7 +82,8 @@ static const char *read_clock(const char *text, struct tm *tm)
     return text != NULL && *text == '.' ? text + 1 + strspn(text + 1, "0123456789") : text;
 }
 
-/* zone: "", "Z", "UTC" or "+01:00". Negative: it is not a zone, or the time is before 1970. */
+/* Converts a time in `zone`, such as "" (local), "Z", "UTC" or "+01:00". The result is negative if the
+ * zone is invalid, or the time is before 1970. */
 static time_t in_zone(struct tm tm, const char *zone)
 {
     struct tm offset = {0};
@@ -98,7 +101,7 @@ static time_t in_zone(struct tm tm, const char *zone)
 bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms)
 {
     const char *after_day, *zone;
-    int repeats_days; /* 0: the text has a date */
+    int repeats_days; /* 0 if the text has a date */
     struct tm tm;
     time_t t;
 
@@ -121,7 +124,7 @@ bool timestamp_parse(const char *text, time_t now, enum tense tense, int64_t *ms
         zone = *after_day == '-' ? NULL : after_day; /* "2026-01-31-08" is not an offset from UTC */
     }
     t = zone != NULL ? in_zone(tm, zone) : -1;
-    if (t >= 0 && repeats_days != 0) { /* the nearest day that has this time on the right side of now */
+    if (t >= 0 && repeats_days != 0) { /* find the nearest such time in the past or future */
         for (tm.tm_mday -= tense * repeats_days;
              t = in_zone(tm, zone), tense == TENSE_PAST ? t > now : t <= now;) {
             tm.tm_mday += tense * repeats_days;

@@ -23,7 +23,7 @@ static void lower(char *text)
     }
 }
 
-/* Removes the blanks next to commas. */
+/* Removes the spaces next to commas. */
 static void tighten_list(char *text)
 {
     char *out = text;
@@ -48,7 +48,7 @@ bool value_normalize(const struct command_arg *a, char *text)
     if (value_is_list(a) || a->type == ARG_RATE_HOURS) {
         tighten_list(text);
     }
-    /* The shell completes a directory with a slash, and clusterd compares paths as texts. */
+    /* Strip trailing slashes, which shell completion adds, because clusterd compares paths as strings. */
     while (a->type == ARG_PATH && a->key != NULL && len > 1 && text[0] == '/' && text[len - 1] == '/') {
         text[--len] = '\0';
     }
@@ -95,7 +95,7 @@ static bool read_rate_hours(const char *text, int64_t *bytes_s)
     return rate_hours_parse(text, (uint64_t *)bytes_s, hours);
 }
 
-/* Releases read sizes as rates, so those spellings and bounds still apply. */
+/* Earlier releases parsed sizes as rates, so those spellings and bounds still apply. */
 static bool read_size(const char *text, int64_t *bytes)
 {
     return read_rate(text, bytes) ||
@@ -137,7 +137,8 @@ int value_number(struct cli *c, const struct command_arg *a, const char *text, i
 
 /* ---- cluster options and VM settings ---- */
 
-/* The key's last part names its unit. */
+/* Converts a value to the unit that the key's suffix names (_ms, _days, _mib), and normalizes lists and
+ * choices. */
 static struct cli_text setting_value(const struct option_row *row, const char *value)
 {
     const char *unit = strrchr(row->key, '_') != NULL ? strrchr(row->key, '_') + 1 : "";

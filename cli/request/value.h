@@ -8,14 +8,17 @@
 
 /* Whether the option's value is a comma-separated list. */
 bool value_is_list(const struct command_arg *a);
-/* Rewrites a value in place to the spelling that clusterd expects. False: it is not one of the choices. */
+/* Rewrites a value in place to the spelling that clusterd expects. Returns false if it is not one of the
+ * argument's choices. */
 bool value_normalize(const struct command_arg *a, char *text);
-/* Whether it is a duration, time, rate or size. */
+/* Whether the argument is a duration, time, rate or size. */
 bool value_is_number(const struct command_arg *a);
-/* Reads such a value, and ignores other types. 0, or the code of the printed error. */
+/* Parses a duration, time, rate or size, and ignores other types. Returns 0, or the code of the printed
+ * error. */
 int value_number(struct cli *c, const struct command_arg *a, const char *text, int64_t *number);
-/* Adds a cluster option or VM setting to `pairs`, spelled as clusterd stores it: "Stop-Timeout-MS" and "2min"
- * become "stop_timeout_ms" and "120000". What is not understood is left for clusterd to refuse. */
+/* Adds a cluster option or VM setting to `pairs`, spelled as clusterd stores it: "Stop-Timeout-MS" and
+ * "2min" become "stop_timeout_ms" and "120000". Invalid keys and values are passed on for clusterd to
+ * refuse. */
 void value_put_setting(const struct command *command, struct json_object *pairs, char *key,
                        const char *value);
 

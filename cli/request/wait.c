@@ -18,12 +18,12 @@
 
 #define POLL_MIN_MS     5
 #define POLL_MAX_MS     500
-#define LOST_MAX_MS     60000 /* a daemon that restarts is given this long to come back */
-#define AGAIN_MS        500   /* busy VMs are looked at so often */
-#define SENT_MAX        64    /* commands between two looks; the daemon keeps the last 256 ended operations */
+#define LOST_MAX_MS     60000 /* how long to wait for a restarting daemon */
+#define AGAIN_MS        500   /* interval for checking busy VMs */
+#define SENT_MAX        64    /* requests between polls; the daemon keeps only 256 finished operations */
 #define GROUPS_PAUSE_MS 30000
-#define SENT_IN_A_ROW   8  /* requests of a group between two turns of the daemon's loop */
-#define LOOKS_MAX       64 /* unfinished operations that one look asks about */
+#define SENT_IN_A_ROW   8  /* requests sent before the daemon's main loop gets a turn */
+#define LOOKS_MAX       64 /* maximum number of unfinished operations to query per poll */
 
 static volatile sig_atomic_t interrupted;
 
@@ -37,18 +37,18 @@ struct watch {
     struct batch *b;
     struct progress progress;
     int64_t begin_ms, deadline_ms, lost_ms, again_ms;
-    unsigned sent;                        /* since the last look */
-    unsigned unfinished;                  /* at that look */
-    size_t next;                          /* the operation that the next look begins with */
-    struct json_object *along;            /* owned; its keys are the VMs that the operations take along */
-    struct client *line[BATCH_GROUP_MAX]; /* owned; for batch_send_group() */
-    int64_t groups_ms;                    /* no group is sent before: the daemon has refused a connection */
-    struct sigaction old;                 /* of SIGINT */
+    unsigned sent;                        /* requests sent since the last poll */
+    unsigned unfinished;                  /* operations that were unfinished at that poll */
+    size_t next;                          /* the operation that the next poll begins with */
+    struct json_object *along;            /* owned; keyed by the VMs that the operations already include */
+    struct client *line[BATCH_GROUP_MAX]; /* owned; connections for batch_send_group() */
+    int64_t groups_ms;                    /* no groups until this time, after a refused connection */
+    struct sigaction old;                 /* the previous SIGINT handler */
 };
 
 void batch_init(struct batch *b, struct cli *c, const char *verb)
 {
-    /* The second Ctrl-C ends the program, whatever it is in. */
+    /* A second Ctrl-C terminates the program immediately. */
     const struct sigaction act = {.sa_handler = on_interrupt, .sa_flags = (int)SA_RESETHAND};
 
     memset(b, 0, sizeof *b);
@@ -69,7 +69,7 @@ void batch_init(struct batch *b, struct cli *c, const char *verb)
     (void)sigaction(SIGINT, &act, &b->watch->old);
 }
 
-/* clusterd takes a limited number of clients. */
+/* Closes the extra connections, because clusterd accepts only a limited number of clients. */
 static void close_lines(struct watch *w)
 {
     for (unsigned i = 0; i < BATCH_GROUP_MAX; i++) {
@@ -102,9 +102,10 @@ void batch_add(struct batch *b, const char *name, struct json_object *op)
     append_json(b->names, name ? json_object_new_string(name) : NULL);
 }
 
-/* ---- the watch ---- */
+/* ---- polling the operations ---- */
 
-/* RC_UNREACHABLE is forgiven for a while, with no result: the daemon may be restarting. */
+/* Sends a query. While the daemon has been unreachable for less than LOST_MAX_MS, returns 0 without a
+ * result, because the daemon may be restarting. */
 static int ask(struct watch *w, const char *command, struct json_object *args, struct json_object **result,
                struct err *err)
 {
@@ -118,7 +119,7 @@ static int ask(struct watch *w, const char *command, struct json_object *args, s
     return rc;
 }
 
-/* Whether a VM is as an operation of that kind leaves it. */
+/* Whether the VM is in the state that this operation would leave it in if successful. */
 static bool is_outcome(struct json_object *op, struct json_object *vm)
 {
     const char *kind = out_text(op, "kind"), *state = out_text(vm, "state");
@@ -130,12 +131,13 @@ static bool is_outcome(struct json_object *op, struct json_object *vm)
         return strcmp(state, "stopped") == 0 || strcmp(state, "saved") == 0;
     }
     if (strcmp(kind, "update") == 0) {
-        return true; /* what it has left is the VM's next definition */
+        return true; /* unapplied changes are in the VM's pending definition */
     }
     return !out_is_null(op, "to") && strcmp(out_text(vm, "owner"), out_text(op, "to")) == 0;
 }
 
-/* So many others have ended since that the daemon does not know it any more: its VM tells how it ended. */
+/* Infers an operation's result from its VM's state. This is needed when so many later operations have
+ * finished that the daemon has dropped this one. */
 static int judge_forgotten(struct watch *w, struct json_object *op, struct err *err)
 {
     struct json_object *vm = NULL;
@@ -150,7 +152,7 @@ static int judge_forgotten(struct watch *w, struct json_object *op, struct err *
         return rc;
     }
     if (w->lost_ms != 0) {
-        return 0; /* the next look asks again */
+        return 0; /* the next poll retries */
     }
     done = vm != NULL ? is_outcome(op, vm) : strcmp(out_text(op, "kind"), "hand-over") == 0;
     (void)snprintf(why, sizeof why,
@@ -165,7 +167,7 @@ static int judge_forgotten(struct watch *w, struct json_object *op, struct err *
     return 0;
 }
 
-/* Reads operation i anew. */
+/* Fetches the current state of operation i. */
 static int refresh(struct watch *w, size_t i, struct err *err)
 {
     struct json_object *op = json_object_array_get_idx(w->b->ops, i), *result = NULL;
@@ -188,8 +190,9 @@ static int refresh(struct watch *w, size_t i, struct err *err)
     return rc;
 }
 
-/* One look; *running says how many go on. It stops after `most` of those, and the next look continues there,
- * so that waiting for thousands of operations does not keep the daemon busy. */
+/* Polls the operations once, and sets *running to the number that are unfinished. Stops after `most`
+ * unfinished ones, and the next poll continues there, so that waiting for thousands of operations does not
+ * overload the daemon. */
 static int look(struct watch *w, size_t most, unsigned *running, struct err *err)
 {
     struct json_object *show = NULL;
@@ -225,7 +228,7 @@ static int look(struct watch *w, size_t most, unsigned *running, struct err *err
 
 /* ---- sending ---- */
 
-/* {KEY's value: element}, of a list of objects. */
+/* Converts a list of objects to a map, keyed by each object's member `key`. */
 static struct json_object *index_of(struct json_object *list, const char *key)
 {
     struct json_object *index = json_object_new_object();
@@ -238,7 +241,8 @@ static struct json_object *index_of(struct json_object *list, const char *key)
     return index;
 }
 
-/* What ended while commands are still sent: after the last one the daemon may have forgotten it. */
+/* Collects finished operations while requests are still being sent, because the daemon may drop them
+ * before the last request. */
 static void look_between(struct watch *w)
 {
     struct json_object *args = json_object_new_object();
@@ -283,7 +287,7 @@ static bool confirm_restart(struct batch *b, const struct err *err)
                err->msg) == 0;
 }
 
-/* again: a refusal may pass. */
+/* Sends one request. With `again`, a refused request is queued for a retry instead of being reported. */
 static int send_one(struct batch *b, const char *command, const char *name, struct json_object *args,
                     bool again)
 {
@@ -326,7 +330,8 @@ static void count_sent(struct batch *b, unsigned n)
 
 int batch_send(struct batch *b, const char *command, const char *name, struct json_object *args)
 {
-    /* It moves already: a rule keeps it together with a VM before it in the same command. */
+    /* Skip a VM that is already moving, because a rule keeps it together with an earlier VM of this
+     * command. */
     if (name != NULL && out_get(b->watch->along, name) != NULL) {
         json_object_put(args);
         return 0;
@@ -340,8 +345,9 @@ int batch_send(struct batch *b, const char *command, const char *name, struct js
     return send_one(b, command, name, args, b->wants != NULL && !b->c->no_wait);
 }
 
-/* Waits until the daemon's loop has turned, by way of a cheap query. It would otherwise store a whole group,
- * one fsync at a time, without hearing the other nodes, and could lose the quorum. */
+/* Sends a cheap query to wait for one iteration of the daemon's main loop. The daemon would otherwise
+ * store a whole group, one fsync at a time, without reading the other nodes' messages, and could lose
+ * quorum. */
 static void let_daemon_listen(struct cli *c)
 {
     AUTO_JSON struct json_object *ignored = NULL;
@@ -350,7 +356,8 @@ static void let_daemon_listen(struct cli *c)
     (void)client_call(c, "node libvirt", NULL, &ignored, &err);
 }
 
-/* Returns how many were sent. If the daemon is short of connections, the others get none. */
+/* Returns the number of requests sent. Stops at the first that cannot be sent, for example because the
+ * daemon has no free connection. */
 static unsigned send_group(struct batch *b, struct batch_request *r, unsigned n, struct err *err)
 {
     for (unsigned i = 0; i < n; i++) {
@@ -399,7 +406,7 @@ unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n)
     return 1;
 }
 
-/* Asks those again that refused and are not busy any more; what they refuse now is an error. */
+/* Resends the refused requests whose VMs are no longer busy. A second refusal is an error. */
 static int send_again(struct watch *w, struct err *err)
 {
     struct batch *b = w->b;
@@ -422,7 +429,7 @@ static int send_again(struct watch *w, struct err *err)
         struct json_object *vm = out_get(vms, name);
 
         if (vm == NULL || !b->wants(vm)) {
-            continue; /* what was busy with it has done it */
+            continue; /* the other operation made this request unnecessary */
         }
         if (out_is_null(vm, "operation") && !interrupted) {
             (void)send_one(b, get_text(entry, "command"), name, json_object_get(out_get(entry, "args")),
@@ -438,7 +445,7 @@ static int send_again(struct watch *w, struct err *err)
     return 0;
 }
 
-/* ---- to the end ---- */
+/* ---- waiting for completion ---- */
 
 static int detached(struct watch *w, const char *why)
 {
@@ -466,8 +473,8 @@ static int detached(struct watch *w, const char *why)
     return RC_TIMED_OUT;
 }
 
-/* A short operation is not made much longer by waiting for it: the end is seen at most a fortieth too late.
- */
+/* Returns the poll interval: 1/40 of the time waited so far, so that polling adds little delay to a short
+ * operation. */
 static int pause_ms(const struct watch *w)
 {
     int64_t ms = (client_now_ms() - w->begin_ms) / 40;
@@ -503,7 +510,8 @@ static int watch(struct watch *w)
     }
 }
 
-/* D10: asks about each start that was refused because of an image, and repeats it. True: one was repeated. */
+/* Asks the user to confirm each start that was refused because of a disk image, and then repeats that
+ * start (D10). Returns true if any start was repeated. */
 static bool confirm_starts(struct batch *b)
 {
     bool asks = can_ask(b), again = false;
@@ -518,7 +526,7 @@ static bool confirm_starts(struct batch *b)
         }
         args = client_args("vm", out_text(op, "vm"), "node", get_text(op, "to"), NULL);
         put_bool(args, "confirm_images", true);
-        put_bool(args, "use_spare", true); /* it had a place */
+        put_bool(args, "use_spare", true); /* the VM was already placed */
         if (b->c->yes) {
             cli_note(b->c, "warning: VM '%s': %s", out_text(op, "vm"), out_text(op, "error"));
         }
