@@ -13,7 +13,7 @@
 #define WAIT_MS 30000
 #define POLL_MS 250
 
-/* Copies the host's own address in the subnet of `address`. */
+/* Copies to `own` the host's own address in the subnet of `address`. */
 static int place(const char *address, const struct inspected *host, char own[SUBNET_ADDRESS], struct err *err)
 {
     struct json_object *facts = out_get(judge_facts(host, "membership"), "addresses");

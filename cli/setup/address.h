@@ -9,7 +9,8 @@
 
 /* Parses the address into in->new_address, and checks that every host could hold it. `given` may be NULL. */
 int setup_address_check(const char *given, struct inspection *in, struct err *err);
-/* Sets the option if --address was given, and waits until a node holds the address. Prints its errors. */
+/* Sets the option `address` if --address was given, and waits until a node holds the address. Prints any
+ * error. */
 int setup_address_assign(struct cli *c);
 
 #endif

@@ -14,7 +14,8 @@ static struct json_object *membership(const struct inspection *in, unsigned i)
     return judge_facts(&in->host[i], "membership");
 }
 
-/* The host's corosync.conf, unless it is no node by it: it may have the sample of its distribution. */
+/* Returns the host's corosync.conf, or NULL if the file does not make the host a cluster node, as with a
+ * distribution's sample file. */
 static struct json_object *conf_of(const struct inspection *in, unsigned i)
 {
     struct json_object *conf = out_get(membership(in, i), "corosync");
@@ -80,7 +81,7 @@ static struct setup_node *find(struct setup_plan *plan, const char *name)
 
 /* ---- other clusters ---- */
 
-/* The nodes that a configuration has are the hosts that were named. */
+/* Checks that every node in the host's corosync.conf was listed on the command line. */
 static void check_nodes(const struct inspection *in, unsigned i, struct setup_plan *plan, struct errs *all)
 {
     struct json_object *nodes = out_get(conf_of(in, i), "nodes");
@@ -98,13 +99,13 @@ static void check_nodes(const struct inspection *in, unsigned i, struct setup_pl
     }
 }
 
-/* What can be done about a host that belongs to another cluster. */
+/* Returns the hint for a host that belongs to another cluster. */
 static const char *way_out(struct json_object *membership, bool here)
 {
     struct json_object *nodes = out_get(out_get(membership, "corosync"), "nodes");
 
     if (out_is_null(membership, "journal")) {
-        /* it may be another cluster manager's, and run */
+        /* The corosync configuration may belong to another cluster manager that is running. */
         return "run the command without that host. If an unfinished setup left its corosync configuration "
                "behind, repeat that setup, or remove /etc/corosync/corosync.conf on that host";
     }
@@ -117,7 +118,7 @@ static const char *way_out(struct json_object *membership, bool here)
                  "move /etc/corosync/corosync.conf and /var/lib/clusterd/clusterd.* elsewhere";
 }
 
-/* Whether the host is free, or one of this very cluster; else all causes are in `all`. */
+/* Checks that the host belongs to no cluster or to this one. Adds any error to `all`. */
 static void check_host(const struct inspection *in, unsigned i, unsigned here, struct setup_plan *plan,
                        struct errs *all)
 {
@@ -146,14 +147,14 @@ static void check_host(const struct inspection *in, unsigned i, unsigned here, s
                "if that cluster's data is no longer needed, stop clusterd on that host (systemctl stop "
                "clusterd) and move /var/lib/clusterd/clusterd.* elsewhere",
                "%s still holds the journal (stored cluster state) of another cluster", host);
-    } else if (conf != NULL && i == here) { /* the others of this cluster have the same */
+    } else if (conf != NULL && i == here) { /* the other members have the same file */
         check_nodes(in, i, plan, all);
     }
 }
 
-/* ---- what there is already ---- */
+/* ---- existing configuration ---- */
 
-/* Id and addresses stay as a configuration has them; returns how many links it has. */
+/* Copies a node's ID and addresses from an existing corosync.conf. Returns the number of links. */
 static unsigned take_node(struct json_object *from, struct setup_node *n)
 {
     struct json_object *list = out_get(from, "addresses");
@@ -193,7 +194,8 @@ static void take_state(const struct inspection *in, unsigned here, struct setup_
     struct json_object *mine = membership(in, here);
 
     plan->exists = conf_of(in, here) != NULL && !out_is_null(mine, "key");
-    plan->has_ca = strcmp(out_text(mine, "ca_cluster"), plan->cluster) == 0; /* not that of one before */
+    plan->has_ca =
+        strcmp(out_text(mine, "ca_cluster"), plan->cluster) == 0; /* ignore an earlier cluster's CA */
     plan->empty = true;
     for (unsigned i = 0; i < plan->nodes; i++) {
         struct json_object *own = membership(in, i);
@@ -205,7 +207,7 @@ static void take_state(const struct inspection *in, unsigned here, struct setup_
     }
 }
 
-/* A host is not taken before it has said its name, and what it belongs to. */
+/* Refuses a host that has not reported both its name and its cluster membership. */
 static void check_answer(const struct inspection *in, unsigned i, struct errs *all)
 {
     const struct err *why = &in->host[i].err;
@@ -271,7 +273,7 @@ bool setup_renew(struct setup_plan *plan)
     return plan->renews;
 }
 
-/* ---- one more ---- */
+/* ---- adding a host ---- */
 
 static void take_nodes(const struct inspection *in, struct setup_plan *plan)
 {
@@ -290,7 +292,7 @@ static void take_nodes(const struct inspection *in, struct setup_plan *plan)
     }
 }
 
-/* The new host stands last, also where the cluster knows it from a join that was interrupted. */
+/* Makes the new host the plan's last node, even if the cluster already knows it from an interrupted join. */
 static void take_new(const struct inspection *in, struct setup_plan *plan, const char *address,
                      struct errs *all)
 {
@@ -309,7 +311,7 @@ static void take_new(const struct inspection *in, struct setup_plan *plan, const
     *last = new;
     (void)snprintf(last->name, sizeof last->name, "%s", name);
     last->host = in->host[1].host;
-    last->certified = !plan->has_ca; /* nobody in this cluster has one */
+    last->certified = !plan->has_ca; /* without a CA, no certificate is needed */
     here = find(plan, out_text(judge_facts(&in->host[0], "system"), "name"));
     if (!judge_is_node_name(name) || here == last) {
         refuse(all, RC_BAD_INPUT, "give the host a valid, unique name: hostnamectl set-hostname NAME",

@@ -1,6 +1,4 @@
-/*
- * decide.h - which cluster hosts are to be, from what they say of themselves. Pure, as judges are.
- */
+/* decide.h - plans a cluster's setup from the hosts' inspection results. The code does no I/O. */
 #ifndef CLI_SETUP_DECIDE_H
 #define CLI_SETUP_DECIDE_H
 
@@ -12,50 +10,51 @@
 
 #include <stdbool.h>
 
-#define SETUP_NODES 64 /* of a cluster */
-#define SETUP_LINKS 8  /* corosync's */
+#define SETUP_NODES 64 /* maximum number of nodes in a cluster */
+#define SETUP_LINKS 8  /* corosync's maximum number of links */
 
 struct setup_node {
-    const char *host; /* as the operator names it; borrowed */
+    const char *host; /* as given on the command line; borrowed */
     char name[NAME_SIZE];
     unsigned id;
     char address[SETUP_LINKS][48];
-    bool here;      /* it is the host that clusterctl runs on */
-    bool member;    /* it has the cluster's configuration and key already */
-    bool certified; /* it has a certificate by the cluster's CA */
+    bool here;      /* clusterctl runs on this host */
+    bool member;    /* already has the cluster's corosync.conf and key */
+    bool certified; /* has a certificate signed by the cluster's CA */
 };
 
 struct setup_plan {
     char cluster[NAME_SIZE];
-    bool exists; /* this host has its configuration and key: they are what the others get */
-    bool has_ca; /* the same of its CA */
-    bool renews; /* the cluster gets a new one: setup_renew() */
-    bool two;    /* some host trusts two, since the last change of them */
-    bool empty;  /* no host has a journal: the cluster has never had anything */
+    bool exists; /* this host has a corosync.conf and key, which the others receive */
+    bool has_ca; /* this host has the cluster's CA */
+    bool renews; /* the CA is being replaced: setup_renew() */
+    bool two;    /* some host still trusts two CAs from the last replacement */
+    bool empty;  /* no host has a journal, so the cluster has never run */
     unsigned links, nodes;
     struct setup_node node[SETUP_NODES];
-    struct totem_network network; /* setup_measure() */
+    struct totem_network network; /* filled by setup_measure() */
 };
 
 /*
- * host[here] is this host. networks: "10.0.0.0/24,…", in the order of corosync's links; NULL: those that all
- * hosts have an address in, the one by which they were reached first. A new cluster, one whose setup was
- * interrupted, and one that lacks certificates come out as plans; anything that belongs to another cluster is
- * refused. Returns 0, or the first error's code with all of them in `all`.
+ * Plans a new cluster, the rest of an interrupted setup, or missing certificates. Refuses a host that
+ * belongs to another cluster. in->host[here] is this host. `networks` is "10.0.0.0/24,…" in the order of
+ * corosync's links. If it is NULL, networks that all hosts share are chosen, preferring the one used to
+ * reach them. Returns 0, or the first error's code with all errors in `all`.
  */
 int setup_decide(const char *cluster, const char *networks, const struct inspection *in, unsigned here,
                  struct setup_plan *plan, struct errs *all);
 
 /*
- * The hosts are to get a new authority, and certificates by it. False: not all have one by the present
- * authority, as when such a change was interrupted; then the plan gives them that.
+ * Changes the plan to replace the CA and all certificates. Returns false if a host lacks a certificate
+ * from the current CA, for example after an interrupted replacement. The plan then only issues the missing
+ * certificates.
  */
 bool setup_renew(struct setup_plan *plan);
 
 /*
- * The same for one more host of the cluster that host[0] is a node of: host[1]. It becomes the plan's last
- * node, with id 0 where the cluster does not know it yet. address: one for each link, "ADDRESS,…"; NULL:
- * those in the networks of host[0]'s.
+ * Like setup_decide(), to add host[1] to the cluster of host[0]. The new host becomes the plan's last
+ * node, with ID 0 if the cluster does not know it yet. `address` is "ADDRESS,…" with one address per link,
+ * or NULL to use the new host's addresses in host[0]'s link networks.
  */
 int setup_decide_join(const char *address, const struct inspection *in, struct setup_plan *plan,
                       struct errs *all);
@@ -63,7 +62,7 @@ int setup_decide_join(const char *address, const struct inspection *in, struct s
 /* Fills plan->network from the probes of the plan's links. */
 void setup_measure(struct setup_plan *plan, const struct inspection *in);
 
-/* The text of corosync.conf of a new cluster. */
+/* Writes the corosync.conf of a new cluster. */
 void setup_conf(const struct setup_plan *plan, struct buf *out);
 
 #endif

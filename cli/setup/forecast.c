@@ -10,12 +10,13 @@
 #include "validate/cluster.h"
 #include "validate/timing.h"
 
-#define START_MS   700 /* libvirt starts a QEMU (docs/limits.md) */
+#define START_MS   700 /* time for libvirt to start QEMU (docs/limits.md) */
 #define INSPECT_MS 20000
 #define ARMING_MS  5000 /* a node announces its watchdog about 2 s after it joins */
 #define POLL_MS    300
 
-/* The validation's figures are out of date: corosync has been started or has got another node since. */
+/* Reads corosync's current timeouts. The validation's values are outdated, because corosync has since been
+ * started or gained a node. */
 static void ask_corosync(struct forecast *f)
 {
     AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"timing\"]}");
@@ -53,7 +54,7 @@ static bool has_watchdog_setting(const struct inspection *in, const char *node)
     return false;
 }
 
-/* Returns false if a node may still be about to announce its watchdog. */
+/* Reads each node's watchdog time. Returns false if a node may still be about to announce its watchdog. */
 static bool ask_watchdogs(struct forecast *f, struct cli *c, const struct inspection *in)
 {
     AUTO_JSON struct json_object *status = cluster_status(c);
@@ -93,7 +94,8 @@ void forecast_init(struct forecast *f, struct cli *c, const struct inspection *i
     }
 }
 
-/* From a host's failure until its first VM runs elsewhere, if making sure that it is off takes `off_ms`. */
+/* Returns the time from a host's failure until its first VM runs elsewhere. `off_ms` is the time to
+ * confirm that the host is off. */
 static int64_t failover_ms(const struct forecast *f, int64_t off_ms)
 {
     return f->detection_ms + off_ms + START_MS;

@@ -9,19 +9,19 @@
 #include "validate/listing.h"
 #include "validate/judge.h"
 
-/* Times are in ms, and 0 is unknown. */
+/* Times are in milliseconds; 0 means unknown. */
 struct forecast {
-    int64_t token_ms, detection_ms; /* of the running corosync */
-    int64_t fence_ms;               /* of the slowest power device */
-    char fence[80];                 /* its name */
+    int64_t token_ms, detection_ms; /* from the running corosync */
+    int64_t fence_ms;               /* time of the slowest power fence device */
+    char fence[80];                 /* that device's name */
     int64_t takeover_ms;            /* W2: the longest wait for a node's watchdog */
     struct listing unguarded;       /* the nodes without a usable watchdog */
     struct time_order quorum;       /* whether no_quorum_timeout_ms suits detection_ms */
 };
 
-/* Asks corosync and clusterd on this host, and queries the power state from each fence device. */
+/* Queries corosync and clusterd on this host, and the power state of each fence device. */
 void forecast_init(struct forecast *f, struct cli *c, const struct inspection *in);
-/* Owned by the caller. */
+/* Returns the forecast as JSON, owned by the caller. */
 struct json_object *forecast_document(const struct forecast *f);
 void forecast_print(struct forecast *f);
 

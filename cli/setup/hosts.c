@@ -1,4 +1,4 @@
-/* hosts.c - what is done to hosts that become a cluster. */
+/* hosts.c - validates and configures the hosts of a cluster setup, and waits for them to join. */
 #include "setup.h"
 
 #include "host/ask.h"
@@ -13,16 +13,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CONFIGURE_MS 300000 /* a host that starts its services for the first time under load */
+#define CONFIGURE_MS 300000 /* allows for a loaded host that starts its services for the first time */
 #define WAIT_MS      180000
-#define ALONE_MS     5000 /* an empty cluster is created by itself in less */
+#define ALONE_MS     5000 /* a new cluster normally forms automatically within this time */
 #define LEVEL_MS     30000
 #define POLL_MS      300
 
 /*
- * What a cluster lacks keeps nobody from joining it: fence devices, or the nodes that a setup which was
- * interrupted has not come to. And the warnings that these commands fix themselves are gone in a
- * moment.
+ * Whether setup ignores this validation result. Cluster problems, such as missing fence devices or nodes
+ * that an interrupted setup did not reach, must not block a join. Setup itself fixes the listed warnings.
  */
 static bool is_done_here(struct json_object *topic, struct json_object *test)
 {
@@ -58,7 +57,7 @@ int setup_judge(struct cli *c, struct validation *v)
     AUTO_JSON struct json_object *document = NULL;
     int rc;
 
-    json_object_put(v->in.status); /* the hosts are tested, not their cluster */
+    json_object_put(v->in.status); /* validate only the hosts, not their cluster */
     v->in.status = NULL;
     validate_probe(c, v);
     validate_judge(v);
@@ -86,7 +85,7 @@ int setup_judge(struct cli *c, struct validation *v)
         "%u validation tests failed; nothing was changed", v->findings.count[FAILED]);
 }
 
-/* What one host has done, for people at once, and for programs at the end. */
+/* Prints what was done on one host, and appends it to `report` for the JSON or XML document. */
 static int take_answer(struct cli *c, const struct setup_node *n, struct asked *a, struct json_object *report)
 {
     struct json_object *done = out_get(a->result, "done"), *notes = out_get(a->result, "notes"), *o;
@@ -108,7 +107,7 @@ static int take_answer(struct cli *c, const struct setup_node *n, struct asked *
     return 0;
 }
 
-/* Asks those of the plan whose request is set, which is taken over. */
+/* Runs the action `configure` on each node whose request is not NULL. Takes ownership of the requests. */
 static int configure(struct cli *c, const struct setup_plan *plan, struct json_object **request,
                      struct json_object *report)
 {
@@ -160,7 +159,7 @@ int setup_trust(struct cli *c, const struct setup_plan *plan, const char *author
     return configure(c, plan, request, report);
 }
 
-/* The nodes of the plan that are not there yet, as "node2, node3". */
+/* Lists the plan's nodes that have not joined yet, such as "node2, node3". Returns their number. */
 static unsigned absent(const struct setup_plan *plan, struct json_object *quorum, char *out, size_t size)
 {
     struct json_object *members = out_get(quorum, "members");
@@ -184,7 +183,8 @@ static unsigned absent(const struct setup_plan *plan, struct json_object *quorum
     return n;
 }
 
-/* Where a host was in another cluster before, none is created without a word; this command is one. */
+/* Whether `cluster create` is needed. A cluster does not form automatically if a host was in another
+ * cluster before; running setup counts as the operator's confirmation. */
 static bool needs_word(const struct setup_plan *plan, struct json_object *quorum)
 {
     struct json_object *members = out_get(quorum, "members");

@@ -1,4 +1,4 @@
-/* join.c - one more host for a cluster that runs: a node of it first, then configured like the others. */
+/* join.c - `cluster join`: adds a host to a running cluster as a node, then configures the host. */
 #include "setup.h"
 
 #include "host/ask.h"
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MEMBER_MS 60000 /* until every node has it in its corosync.conf */
+#define MEMBER_MS 60000 /* time for all nodes to add it to their corosync.conf */
 #define POLL_MS   200
 
 static int decide(struct cli *c, struct validation *v, struct setup_plan *plan)
@@ -34,7 +34,7 @@ static bool is_member(struct cli *c, const char *name)
     return found;
 }
 
-/* `node add`, until all nodes know it. */
+/* Sends `node add`, and waits until all nodes know the new node. */
 static int add(struct cli *c, const struct setup_plan *plan)
 {
     const struct setup_node *new = &plan->node[plan->nodes - 1];

@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINKS_OWN 2 /* that are taken without being named */
+#define LINKS_OWN 2 /* maximum number of links that are chosen automatically */
 
 struct network {
     int family;
     uint8_t bytes[16];
     unsigned prefix;
-    unsigned rank; /* how good a first link it is */
+    unsigned rank; /* higher is better as the first link */
 };
 
 static bool read_address(const char *text, struct network *out)
@@ -37,7 +37,7 @@ static struct json_object *addresses(const struct inspected *host)
     return out_get(judge_facts(host, "membership"), "addresses");
 }
 
-/* The host's address in the network; NULL: it has none. */
+/* Returns the host's address in the network, or NULL. */
 static const char *address_in(const struct inspected *host, const struct network *n)
 {
     struct json_object *list = addresses(host);
@@ -53,8 +53,8 @@ static const char *address_in(const struct inspected *host, const struct network
     return NULL;
 }
 
-/* All hosts have an address in it, and each one another: the bridges that libvirt and Docker make are the
- * same network on every host, and lead nowhere. */
+/* Whether every host has its own distinct address in the network. The bridges of libvirt and Docker have
+ * the same address on every host, and do not connect the hosts. */
 static bool is_common(const struct network *n, const struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
@@ -72,7 +72,8 @@ static bool is_common(const struct network *n, const struct inspection *in)
     return true;
 }
 
-/* The network by which the hosts were reached is the best first link, then that of the default route. */
+/* Ranks a network as the first link: the one used to reach the hosts is best, then the one with the
+ * default route. */
 static unsigned rank(const struct network *n, struct json_object *address, const struct inspection *in)
 {
     struct network reached;
@@ -88,7 +89,7 @@ static unsigned rank(const struct network *n, struct json_object *address, const
     return out_bool(address, "default_route") ? 2 : n->family == AF_INET;
 }
 
-/* Whether another host could reach it there; the bridge of a single host's VMs is no way to it. */
+/* Whether the interface is a host-internal bridge for VMs or containers, which other hosts cannot reach. */
 static bool is_inner(const char *interface)
 {
     static const char *const names[] = {"virbr", "docker", "br-", "cni", "podman", "lxc"};
@@ -142,7 +143,7 @@ static unsigned find_networks(const struct inspection *in, unsigned here, struct
     return n < LINKS_OWN ? n : LINKS_OWN;
 }
 
-/* "ADDRESS/PREFIX,…" */
+/* Parses a list "ADDRESS/PREFIX,…", and checks that every host has an address in each network. */
 static int read_networks(const char *text, const struct inspection *in, struct network *out, unsigned *n,
                          struct err *err)
 {
@@ -177,7 +178,8 @@ static int read_networks(const char *text, const struct inspection *in, struct n
     return 0;
 }
 
-/* Hosts of different networks: by the addresses that have led to them, and back. */
+/* For hosts without a common network, builds one link from the addresses at both ends of the SSH
+ * connections. */
 static bool take_reached(struct setup_plan *plan, const struct inspection *in, unsigned here)
 {
     const char *from = NULL;
@@ -226,7 +228,7 @@ int setup_links(struct setup_plan *plan, const char *networks, const struct insp
     return rc;
 }
 
-/* The network of a host's own address; false: the host does not have that address. */
+/* Finds the network of one of the host's addresses. Returns false if the host does not have that address. */
 static bool network_of(const struct inspected *host, const char *address, struct network *out)
 {
     struct json_object *list = addresses(host);

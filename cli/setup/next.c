@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* What the node has that the cluster can use (agents/host/inspect.c); NULL: it was not asked. */
+/* Returns the node's BMC, shared directories and VMs (agents/host/inspect.c), or NULL if the node was not
+ * inspected. */
 static struct json_object *offers(const struct inspection *in, const struct setup_node *node)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
@@ -16,7 +17,7 @@ static struct json_object *offers(const struct inspection *in, const struct setu
     return NULL;
 }
 
-/* Whether a fence device reaches the node. */
+/* Whether the node has a fence device. */
 static bool is_fenced(struct json_object *fences, const char *name)
 {
     for (size_t i = 0; i < out_length(fences); i++) {
@@ -27,7 +28,8 @@ static bool is_fenced(struct json_object *fences, const char *name)
     return false;
 }
 
-/* A BMC says where it is, but not who may ask it. */
+/* Prints a `fence add` command for each node without a device. A BMC reports its address, but not its
+ * credentials. */
 static void print_fences(const struct setup_plan *plan, const struct inspection *in,
                          struct json_object *fences, unsigned *step)
 {
@@ -55,7 +57,7 @@ static void print_fences(const struct setup_plan *plan, const struct inspection 
     }
 }
 
-/* A shared folder that all hosts have mounted; NULL: there is none yet. */
+/* Returns a shared directory that all hosts have mounted, or NULL. */
 static const char *find_folder(const struct setup_plan *plan, const struct inspection *in)
 {
     struct json_object *list = out_get(offers(in, &plan->node[0]), "folders");
@@ -84,7 +86,7 @@ static void print_volume(const struct setup_plan *plan, const struct inspection 
            folder != NULL ? out_clean(folder) : "/mnt/vol1");
 }
 
-/* One that a host's libvirt has already, else a new one. */
+/* Prints how to add the first VM: one that a host's libvirt already has, or else a new one. */
 static void print_vm(const struct setup_plan *plan, const struct inspection *in, unsigned step)
 {
     for (unsigned i = 0; i < plan->nodes; i++) {
@@ -112,7 +114,7 @@ static void print_vm(const struct setup_plan *plan, const struct inspection *in,
            step);
 }
 
-/* Who has two hosts learns now, and not when one is gone, what that means. */
+/* Warns now about the limits of a cluster with one or two hosts, rather than when a host fails. */
 static void print_size(const struct setup_plan *plan)
 {
     if (plan->nodes == 1) {

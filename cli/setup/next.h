@@ -1,12 +1,11 @@
-/*
- * next.h - what an operator does with a cluster that has just come to be, as commands that can be typed.
- */
+/* next.h - prints the next steps after a cluster's setup, as commands that the operator can copy. */
 #ifndef CLI_SETUP_NEXT_H
 #define CLI_SETUP_NEXT_H
 
 #include "decide.h"
 
-/* Prints what the cluster lacks. in: what hosts have said of themselves; status, fences: the cluster's. */
+/* Prints how to add what the cluster still lacks. `in` has the hosts' inspection results; `status` and
+ * `fences` come from the cluster. */
 void next_print(const struct setup_plan *plan, const struct inspection *in, struct json_object *status,
                 struct json_object *fences);
 

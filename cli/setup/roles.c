@@ -15,7 +15,8 @@
     "list each subnet once, as in 10.0.0.0/24=management+clients,10.1.0.0/24=heartbeat; the other roles "    \
     "are storage and migration"
 
-/* A new network is named after its first role: "storage", then "storage2". */
+/* Returns the network with this subnet, adding it if needed. A new network is named after its first role:
+ * "storage", then "storage2". */
 static struct json_object *find_or_append(struct json_object *networks, const char *subnet, const char *role)
 {
     struct json_object *network = out_find(networks, "subnet", subnet);
@@ -55,7 +56,7 @@ static bool read_one(const char *key, const char *value, struct json_object *net
     network = find_or_append(networks, subnet, text_at(list, 0));
     put_json(network, "roles", list);
     request = client_args("network", out_text(network, "name"), "subnet", subnet, "roles", roles, NULL);
-    if (out_has(list, "migration")) { /* an existing network keeps these */
+    if (out_has(list, "migration")) { /* keep an existing network's order and limit */
         put_int(request, "order", out_int(network, "order"));
         put_int(request, "limit", out_int(network, "limit"));
     }

@@ -13,7 +13,7 @@
 
 #define COROSYNC_CONF "/etc/corosync/corosync.conf"
 #define FILE_MAX      (1 << 20)
-#define ISSUE_MS      60000 /* 64 hosts take a second */
+#define ISSUE_MS      60000 /* 64 hosts take about a second */
 
 static int take_conf(struct secrets *s, const struct setup_plan *plan, struct err *err)
 {
@@ -38,11 +38,11 @@ static int take_conf(struct secrets *s, const struct setup_plan *plan, struct er
         buf_fini(&b);
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    s->conf = (char *)b.data; /* taken over */
+    s->conf = (char *)b.data; /* takes ownership of the buffer */
     return 0;
 }
 
-/* {"name", "addresses": […]} */
+/* Returns {"name", "addresses": […]} for the node. */
 static struct json_object *identity(const struct setup_plan *plan, const struct setup_node *node)
 {
     struct json_object *o = json_object_new_object(), *addresses = json_object_new_array();
@@ -107,7 +107,7 @@ struct json_object *secrets_request(const struct secrets *s, const struct setup_
     put_text(o, "corosync_conf", s->conf);
     put_text(o, "authkey", out_text(s->issued, "authkey"));
     put_json(o, "peers", peers);
-    if (pki != NULL) { /* it has no certificate yet */
+    if (pki != NULL) { /* the node has no certificate yet */
         put_json(o, "pki", json_object_get(pki));
     }
     return o;

@@ -1,7 +1,9 @@
 /*
- * secrets.h - what makes a host one of the cluster: corosync's configuration and key, and the cluster's own
- * certificates. They are made on the host where `cluster setup` runs, by its program `host`, and stand in its
- * own files before any other host has them; so a repetition there goes on with the same.
+ * secrets.h - the files that make a host a cluster member: corosync's configuration and key, and the
+ * certificates.
+ *
+ * They are created on the host where `cluster setup` runs, by its program `host`. That host stores them
+ * before any other host receives them, so a repeated setup there continues with the same files.
  */
 #ifndef CLI_SETUP_SECRETS_H
 #define CLI_SETUP_SECRETS_H
@@ -10,16 +12,18 @@
 
 struct secrets {
     char *conf;                 /* the text of corosync.conf */
-    struct json_object *issued; /* what the action `issue` answers (agents/host/host.h) */
+    struct json_object *issued; /* the reply to the action `issue` (agents/host/host.h) */
 };
 
-/* Takes what this host has already, and has the rest made. secrets_fini() in any case. */
+/* Reads the secrets that this host already has, and creates the others. Always call secrets_fini()
+ * afterwards. */
 int secrets_init(struct secrets *s, const struct setup_plan *plan, struct err *err);
 void secrets_fini(struct secrets *s);
-/* The request that makes the node one of the cluster (agents/host/configure.h), owned by the caller. */
+/* Returns the request that configures the node as a member (agents/host/configure.h), owned by the caller. */
 struct json_object *secrets_request(const struct secrets *s, const struct setup_plan *plan,
                                     const struct setup_node *node);
-/* The new authority, for those that are to trust it before anybody has a certificate by it; or "". */
+/* Returns the new CA's certificate, which all hosts must trust before any host uses a certificate signed
+ * by it. Returns "" if none was issued. */
 const char *secrets_authority(const struct secrets *s, const struct setup_plan *plan);
 
 #endif

@@ -18,9 +18,9 @@ struct setup {
     struct validation v;
     struct setup_plan plan;
     struct secrets secrets;
-    struct json_object *report;       /* owned; of each host */
+    struct json_object *report;       /* owned; what was done on each host */
     struct json_object *new_networks; /* owned; the `network add` requests for --roles */
-    char **host;                      /* owned, the texts, too; the first is this host */
+    char **host;                      /* owned, including the strings; this host is first */
     unsigned hosts;
 };
 
@@ -36,7 +36,8 @@ static bool add_host(struct setup *s, const char *host)
     return grown != NULL && s->hosts > 0;
 }
 
-/* Without other hosts it is a cluster of one, or the one that this host is a node of: its other nodes. */
+/* If this host already belongs to the named cluster, adds that cluster's other nodes. Used when no other
+ * hosts were listed. */
 static bool add_nodes(struct setup *s, const char *cluster)
 {
     struct json_object *request = json_tokener_parse("{\"topics\": [\"membership\"]}"), *conf, *nodes;
@@ -58,7 +59,7 @@ static bool add_nodes(struct setup *s, const char *cluster)
     return fine;
 }
 
-/* This host, then the others as they were named. */
+/* Collects the hosts: this host first, then the others in command line order. */
 static int take_hosts(struct cli *c, struct setup *s)
 {
     char here[256] = "";
@@ -99,9 +100,9 @@ static int decide(struct cli *c, struct setup *s)
 }
 
 /*
- * This host first: what the others get is in its files before, so that a repetition goes on with the same. Of
- * a new authority all know before anybody has a certificate by it, and the one before is trusted until all
- * have: so VMs can move at any time.
+ * Distributes the secrets. This host is configured first, so that a repeated setup finds the same secrets
+ * here. When the CA is replaced, all hosts trust the new CA before any gets a new certificate, and trust
+ * the old CA until all have one. Migrations therefore work throughout.
  */
 static int give(struct cli *c, struct setup *s)
 {
@@ -115,7 +116,7 @@ static int give(struct cli *c, struct setup *s)
     return rc == 0 && (plan->renews || plan->two) ? setup_trust(c, plan, "", s->report) : rc;
 }
 
-/* An existing cluster keeps its corosync.conf. */
+/* Measures the network for a new corosync.conf. An existing cluster keeps its file. */
 static void measure(struct cli *c, struct setup *s)
 {
     const struct totem_network *n = &s->plan.network;

@@ -1,6 +1,4 @@
-/*
- * setup.h - `cluster setup` and `cluster join`: from bare hosts to a cluster with a quorum, and one more.
- */
+/* setup.h - `cluster setup`, which turns hosts into a cluster, and `cluster join`, which adds a host. */
 #ifndef CLI_SETUP_SETUP_H
 #define CLI_SETUP_SETUP_H
 
@@ -12,24 +10,25 @@
 int setup_cluster(struct cli *c);
 int setup_join(struct cli *c);
 
-/* What both are made of. */
+/* The steps that both commands share. */
 
-/* Ends the validation of hosts that have been inspected: prints its problems, and refuses hosts that have
- * failed, unless --force. */
+/* Completes the validation of the inspected hosts, and prints the problems. Refuses if a test failed,
+ * unless --force was given. */
 int setup_judge(struct cli *c, struct validation *v);
-/* Makes the nodes from `first` to `last` part of the cluster, at the same time, and appends what was done to
- * `report`: [{"host", "done": […], "notes": […]}…]. All failures are printed. */
+/* Configures the nodes from `first` up to, but excluding, `last` in parallel. Appends what was done to
+ * `report`, as [{"host", "done": […], "notes": […]}…]. Prints all failures. */
 int setup_hosts(struct cli *c, const struct setup_plan *plan, const struct secrets *s, unsigned first,
                 unsigned last, struct json_object *report);
-/* All trust this authority beside the cluster's; "": that one alone. The report as before. */
+/* Makes all nodes trust the CA `authority` in addition to the cluster's CA. With "", they trust only the
+ * cluster's CA. Appends to `report` like setup_hosts(). */
 int setup_trust(struct cli *c, const struct setup_plan *plan, const char *authority,
                 struct json_object *report);
-/* Waits until all nodes of the plan are there, and the cluster has its quorum. *quorum, as `quorum` answers,
- * is owned by the caller. */
+/* Waits until all nodes of the plan have joined and the cluster has quorum. *quorum is the reply to
+ * `quorum`, owned by the caller. */
 int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object **quorum);
-/* A new cluster reaches its feature level shortly after it has quorum. Waits for that, at most 30 s. */
+/* Waits up to 30 s for the feature level, which a new cluster reaches shortly after it has quorum. */
 void setup_wait_level(struct cli *c, unsigned level);
-/* Says what has come to be, and what comes next. */
+/* Prints the result of the setup and the next steps. */
 void setup_end(struct cli *c, const struct setup_plan *plan, const struct inspection *in,
                struct json_object *report, struct json_object *quorum);
 
