@@ -7,7 +7,7 @@
 #include "output/output.h"
 #include "request/progress.h"
 
-#define FENCES_MS 60000 /* all devices are asked at the same time */
+#define FENCES_MS 60000 /* for all devices, which are tested in parallel */
 #define PLANS_MS  20000
 #define MODELS_MS 10000
 #define LOOK_MS   100
@@ -39,7 +39,8 @@ void cluster_add_takeovers(struct cli *c, struct json_object *nodes)
 
 /* ---- fence devices ---- */
 
-/* Begins the test of one: its operation, or why it cannot be tested, becomes a member. */
+/* Starts a device's test. Adds the operation as the member "test", or the reason for a failure as
+ * "untested". */
 static void begin_test(struct cli *c, struct json_object *fence)
 {
     AUTO_JSON struct json_object *result = NULL;
@@ -53,7 +54,7 @@ static void begin_test(struct cli *c, struct json_object *fence)
     }
 }
 
-/* True: it goes on. */
+/* Refreshes a device's test operation. Returns true while it is still running. */
 static bool look_at_test(struct cli *c, struct json_object *fence)
 {
     struct json_object *op = out_get(fence, "test"), *now = NULL;
@@ -71,7 +72,7 @@ static bool look_at_test(struct cli *c, struct json_object *fence)
     return false;
 }
 
-/* N5: the tests have verified what could be verified. */
+/* Rereads the unverified nodes of each device, because the tests may have verified some (N5). */
 static void update_unverified(struct cli *c, struct json_object *fences)
 {
     struct json_object *result = NULL, *now;
@@ -123,9 +124,9 @@ struct json_object *cluster_test_fences(struct cli *c)
     return fences;
 }
 
-/* ---- places ---- */
+/* ---- drain plans ---- */
 
-/* {"node1": [{"vm", "refused", "why"…}…]}: what a drain of each would do (`node drain --dry-run`). */
+/* Returns each node's `node drain --dry-run` plan, as {"node1": [{"vm", "refused", "why"…}…]}. */
 static struct json_object *plans(struct cli *c, struct json_object *nodes)
 {
     struct json_object *all = json_object_new_object();
@@ -152,7 +153,7 @@ static struct json_object *plans(struct cli *c, struct json_object *nodes)
 
 /* ---- VMs ---- */
 
-/* A text of the XML: an attribute, or what stands in the element; owned by the caller (xmlFree). */
+/* Returns an attribute, or the element's text if `attribute` is NULL. Free the result with xmlFree(). */
 static char *text_of(const xmlNode *n, const char *attribute)
 {
     return n == NULL           ? NULL
@@ -160,7 +161,8 @@ static char *text_of(const xmlNode *n, const char *attribute)
                                : (char *)xmlNodeGetContent(n);
 }
 
-/* A VM that is emulated has any processor; one that names none has what each QEMU has. */
+/* Records a VM's CPU model. Skips an emulated VM, which can have any CPU, and a VM with QEMU's default
+ * model, which all hosts support. */
 static void put_model(struct json_object *models, const char *vm, const char *xml)
 {
     struct err err = ERR_INIT;
@@ -204,7 +206,7 @@ static void show_vms(struct cli *c, struct inspection *in)
 
 /* ---- volumes ---- */
 
-/* What `volume show` says takes the place of what the status has. */
+/* Replaces each volume in the status with the full reply to `volume show`. */
 static void show_volumes(struct cli *c, struct json_object *volumes)
 {
     for (size_t i = 0; i < out_length(volumes); i++) {

@@ -5,7 +5,7 @@
 
 #include "output/output.h"
 
-#define NAMES_MAX 8 /* of the hosts with one value; the others are counted */
+#define NAMES_MAX 8 /* hosts named per value; the rest are only counted */
 
 static void add(char *out, size_t size, const char *text)
 {
@@ -14,7 +14,7 @@ static void add(char *out, size_t size, const char *text)
     (void)snprintf(out + n, size - n, "%s", text);
 }
 
-/* " (node1, node2)" of those from `first` on that have this value. */
+/* Appends the hosts from `first` on whose value equals `of`, such as " (node1, node2)". */
 static void add_names(const struct inspection *in,
                       const char *(*value)(const struct inspected *host, const void *x), const void *x,
                       const char *of, unsigned first, char *out, size_t size)
@@ -35,7 +35,7 @@ static void add_names(const struct inspection *in,
     add(out, size, ")");
 }
 
-/* Whether a host before this one has the same. */
+/* Whether an earlier host has the same value. */
 static bool is_known(const struct inspection *in,
                      const char *(*value)(const struct inspected *host, const void *x), const void *x,
                      const char *of, unsigned host)

@@ -1,6 +1,4 @@
-/*
- * compare.h - what hosts have in common, and who differs.
- */
+/* compare.h - compares a value across hosts, and lists which hosts have which value. */
 #ifndef CLI_COMPARE_H
 #define CLI_COMPARE_H
 
@@ -9,13 +7,14 @@
 #include <stddef.h>
 
 /*
- * Writes the values of a text member of a topic's facts, each once, with those who have it:
- * "6.1.0-28 (node1, node2), 6.1.0-18 (node3)"; the value alone, if all have the same. Hosts without one,
- * or with an empty one, are left out. Returns how many different values there are.
+ * Writes each distinct value of a text member in a topic's facts, with the hosts that have it: "6.1.0-28
+ * (node1, node2), 6.1.0-18 (node3)". If all hosts agree, writes only the value. Skips hosts whose value is
+ * missing or empty. Returns the number of distinct values.
  */
 unsigned compare_member(const struct inspection *in, const char *topic, const char *key, char *out,
                         size_t size);
-/* The same for any text that belongs to host i, valid until the next two calls; NULL: none. */
+/* Like compare_member(), for any text that value() returns for a host. value() returns NULL to skip the
+ * host; its result must stay valid for the next two calls. */
 unsigned compare_hosts(const struct inspection *in,
                        const char *(*value)(const struct inspected *host, const void *x), const void *x,
                        char *out, size_t size);

@@ -7,7 +7,7 @@
 
 #include <libxml/parserInternals.h>
 
-/* Test ids are released values. These do not read well, so reports show a title instead. */
+/* Test IDs are released names and cannot change. For the IDs that read badly, reports show these titles. */
 /* released wording */
 static const struct {
     const char *topic, *test, *title;

@@ -1,15 +1,13 @@
 /*
- * findings.h - what a validation has found: topics, each with its tests.
+ * findings.h - the results of a validation: a list of topics, each with its tests.
  *
- *     [{"topic": "system", "title": "System and versions",
- *       "tests": [{"result": "warning", "host": "node2", "test": "kernel", "title": "kernel",
- *                  "seen": "6.1.0-18, the others have 6.1.0-28", "remedy": "apt upgrade"}…]}…]
+ *   [{"topic": "system", "title": "System and versions",
+ *     "tests": [{"result": "warning", "host": "node2", "test": "kernel", "title": "kernel",
+ *                "seen": "6.1.0-18, the others have 6.1.0-28", "remedy": "apt upgrade"}…]}…]
  *
- * "test" is an id for programs and never changes; reports show "title".
- *
- * A test that is about all hosts has no "host"; one that has passed has no "remedy". Where several hosts have
- * the same result, test, seen and remedy, people read it once: what differs from host to host without need,
- * such as a host's own name, is left out of them.
+ * "test" is an ID for programs and never changes; reports show "title". A test about all hosts has no
+ * "host", and a passed test has no "remedy". Reports merge the hosts that have the same result, test, seen
+ * and remedy, so these texts should omit needless per-host details such as the host's name.
  */
 #ifndef CLI_FINDINGS_H
 #define CLI_FINDINGS_H
@@ -28,21 +26,22 @@ struct findings {
 
 void findings_init(struct findings *f);
 void findings_fini(struct findings *f);
-/* What is found from now on belongs to this topic. */
+/* Starts a topic, to which all following findings belong. */
 void findings_topic(struct findings *f, const char *topic, const char *title);
-/* host NULL: it is about all of them. remedy: what to do; NULL where it has passed. seen: what there is. */
+/* Adds a test result. `host` is NULL for a test about all hosts. `remedy` says what to do, and is NULL if
+ * the test passed. `seen` is a printf format for what was observed. */
 void findings_add(struct findings *f, enum verdict verdict, const char *host, const char *test,
                   const char *remedy, const char *seen, ...) __attribute__((format(printf, 6, 7)));
 /* Replaces the title of the test that was added last. */
 void findings_title(struct findings *f, const char *title);
-/* Hosts and operators say what they like: it becomes one line of text that JSON, XML and a terminal can have.
- * Owned by the caller; NULL: text is. */
+/* Sanitizes untrusted text into one line that is safe for JSON, XML and terminals. The caller owns the
+ * result, which is NULL if `text` is NULL. */
 struct json_object *findings_text(const char *text);
-/* Forgets the tests for which drop() is true. */
+/* Removes the tests for which drop() returns true. */
 void findings_drop(struct findings *f, bool (*drop)(struct json_object *topic, struct json_object *test));
-/* The worst of all. */
+/* Returns the worst verdict of all tests. */
 enum verdict findings_verdict(const struct findings *f);
-/* "passed", "warning", "failed" */
+/* Returns "passed", "warning" or "failed". */
 const char *verdict_word(enum verdict v);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * judge.h - from facts to findings. Judges are pure: they read what the hosts have said, and nothing else, so
- * a test gives them any host that it can think of.
+ * judge.h - turns the hosts' facts into findings, with one judge_*() function per topic.
+ *
+ * These functions do no I/O and read only the facts, so unit tests can give them any imaginable host.
  */
 #ifndef CLI_JUDGE_H
 #define CLI_JUDGE_H
@@ -10,53 +11,54 @@
 #include "findings.h"
 
 struct inspected {
-    const char *host;          /* its name, as in the findings */
-    struct json_object *facts; /* of `inspect`, a member for each topic (agents/host/inspect.c); or NULL: … */
-    struct json_object *probed; /* of `probe`: what it has reached of the others; NULL: not tried */
-    struct err err;             /* … it did not answer; or why nothing was probed */
+    const char *host;           /* the host's name in the findings */
+    struct json_object *facts;  /* reply to `inspect`, by topic (agents/host/inspect.c); NULL if none */
+    struct json_object *probed; /* reply to `probe`, which tests the paths to other hosts; may be NULL */
+    struct err err;             /* why `facts` or `probed` is NULL */
 };
 
 struct inspection {
-    struct inspected *host; /* owned, with what hangs on it */
+    struct inspected *host; /* owned, including each host's JSON objects */
     unsigned hosts;
     const char *joining;              /* the host that `cluster join` adds, or NULL; borrowed */
-    char new_address[SUBNET_ADDRESS]; /* of `cluster setup --address`, or empty */
-    /* Of the cluster that they are nodes of; owned, NULL: there is none. */
-    struct json_object *status;  /* `clusterctl --json status` */
-    struct json_object *fences;  /* those of `fence list`; "test": the operation that has asked the device, or
-                                    "untested": why it was not asked */
-    struct json_object *plans;   /* by the name of a node: what its drain would do, as `--dry-run` has it */
-    struct json_object *models;  /* by the name of a VM of the type kvm: its processor's model, or
-                                    "host-model", "host-passthrough" */
-    struct json_object *stops;   /* by the name of a VM: its stop_timeout_ms */
-    struct json_object *options; /* those of `option list` */
-    struct json_object *volumes; /* those of the status; kept when only the hosts are judged */
-    struct json_object *networks; /* the same, and those of `cluster setup --roles` */
+    char new_address[SUBNET_ADDRESS]; /* from `cluster setup --address`, or empty */
+    /* Data about the hosts' cluster. Each is owned, and NULL if there is no cluster. */
+    struct json_object *status; /* `clusterctl --json status` */
+    struct json_object
+        *fences; /* from `fence list`, each with "test" (the operation) or "untested" (the reason) */
+    struct json_object *plans;    /* by node name: the plan of `node drain --dry-run` */
+    struct json_object *models;   /* by KVM VM name: its CPU model, "host-model" or "host-passthrough" */
+    struct json_object *stops;    /* by VM name: its stop_timeout_ms */
+    struct json_object *options;  /* from `option list` */
+    struct json_object *volumes;  /* from the status; kept even if only the hosts are validated */
+    struct json_object *networks; /* like `volumes`, plus the networks of `cluster setup --roles` */
 };
 
-/* All topics, in the report's order. */
+/* Checks all topics, in the report's order. */
 void judge(const struct inspection *in, struct findings *f);
-/* One alone. */
+/* Checks a single topic. */
 void judge_topic(const struct inspection *in, struct findings *f, const char *topic);
 
-/* The facts of a topic of one host; NULL: it said nothing, or only why not. */
+/* Returns a host's facts for a topic, or NULL if the host reported none or only an error. */
 struct json_object *judge_facts(const struct inspected *host, const char *topic);
-/* A text member, or "-". Valid as long as its object, which out_text()'s is not. */
+/* Returns a text member, or "-". Unlike with out_text(), the result is valid as long as the object. */
 const char *judge_text(struct json_object *o, const char *key);
 
 /* Whether a node of the status was powered off to save power. */
 bool judge_is_asleep(struct json_object *node);
-/* Whether a node can be called so: with a name that begins with "localhost" libvirt moves no VM to it. */
+/* Whether the name is valid for a node. libvirt refuses to migrate to a host whose name begins with
+ * "localhost". */
 bool judge_is_node_name(const char *name);
 
-/* Whether the address is on a network with that role. With NULL: whether any network has the role. */
+/* Whether the address is on a network with that role. If `address` is NULL, whether any network has the
+ * role. */
 bool judge_has_role(const struct inspection *in, const char *address, const char *role);
 /* Whether the address is on a storage or migration network, whose traffic can delay corosync's packets. */
 bool judge_is_busy_network(const struct inspection *in, const char *address);
-/* A part of the topic `network`. */
+/* Checks the network roles, as part of the topic `network`. */
 void judge_roles(const struct inspection *in, struct findings *f);
 
-/* The topics. Each looks at all hosts. */
+/* One function per topic. Each checks all hosts. */
 void judge_system(const struct inspection *in, struct findings *f);
 void judge_processors(const struct inspection *in, struct findings *f);
 void judge_memory(const struct inspection *in, struct findings *f);

@@ -1,4 +1,4 @@
-/* judge_certificates.c - whether VMs can move by TLS, and for how long. */
+/* judge_certificates.c - checks that the hosts' certificates allow TLS migration, and do not expire soon. */
 #include "judge.h"
 
 #include <stdio.h>
@@ -25,7 +25,7 @@ static struct json_object *certificates_of(const struct inspected *host)
     return out_get(judge_facts(host, "certificates"), "certificates");
 }
 
-/* The first of its addresses in the cluster that the certificate lacks; NULL: none. */
+/* Returns the first of the host's corosync addresses that the certificate lacks, or NULL. */
 static const char *missing_address(const struct inspected *host, struct json_object *certificate)
 {
     struct json_object *links = out_get(judge_facts(host, "network"), "links");
@@ -40,7 +40,7 @@ static const char *missing_address(const struct inspected *host, struct json_obj
     return NULL;
 }
 
-/* True: it is good, and for long. */
+/* Returns true if the certificate is valid and does not expire soon. */
 static bool judge_one(const struct inspected *host, struct json_object *c, struct findings *f)
 {
     const char *use = judge_text(c, "use"), *address = missing_address(host, c);
@@ -50,7 +50,7 @@ static bool judge_one(const struct inspected *host, struct json_object *c, struc
                      judge_text(c, "fault"));
         return false;
     }
-    /* only a server is looked up by its name */
+    /* Only a server certificate must contain the host's addresses. */
     if (strstr(use, "server") != NULL && address != NULL) {
         findings_add(
             f, FAILED, host->host, use, renewal(c),
@@ -66,7 +66,7 @@ static bool judge_one(const struct inspected *host, struct json_object *c, struc
     return true;
 }
 
-/* The authority behind its certificate of this use. */
+/* Returns the CA that signed the host's certificate for this use, or NULL. */
 static const char *authority(const struct inspected *host, const void *use)
 {
     struct json_object *all = certificates_of(host);
@@ -98,7 +98,7 @@ static bool judge_authorities(const struct inspection *in, struct findings *f)
     return true;
 }
 
-/* migration_transport=tls: without one no VM moves live. */
+/* Whether migration_transport is tls, so that live migration needs certificates. */
 static bool are_needed(const struct inspection *in)
 {
     for (size_t i = 0; i < out_length(in->options); i++) {
@@ -133,7 +133,7 @@ void judge_certificates(const struct inspection *in, struct findings *f)
     for (unsigned i = 0; i < in->hosts && (with > 0 || needed); i++) {
         struct json_object *all = certificates_of(&in->host[i]);
 
-        /* one that is no member yet gets its certificate when it joins */
+        /* Skip a host that is not a member yet, because it gets its certificate when it joins. */
         if (all != NULL && out_length(all) == 0 &&
             !out_is_null(judge_facts(&in->host[i], "membership"), "journal")) {
             findings_add(f, WARNING, in->host[i].host, "certificates", GIVE,

@@ -1,4 +1,4 @@
-/* judge_clocks.c - whether the hosts agree on the time, and somebody keeps them right. */
+/* judge_clocks.c - checks that the hosts' clocks agree, and that a time service synchronizes them. */
 #include "judge.h"
 
 #include <inttypes.h>
@@ -11,13 +11,13 @@
 #include "common/units.h"
 
 #define SECOND_US 1000000
-#define WARN_US   SECOND_US        /* the events of several hosts are in a wrong order */
-#define FAIL_US   (60 * SECOND_US) /* certificates are not valid yet, or no more */
-#define COARSE_US (60 * SECOND_US) /* hosts are asked at the same time, but may log in slowly */
+#define WARN_US   SECOND_US        /* events of different hosts appear out of order */
+#define FAIL_US   (60 * SECOND_US) /* certificates may seem expired or not yet valid */
+#define COARSE_US (60 * SECOND_US) /* tolerance without a probe, because logins can be slow */
 #define HOSTS_MAX 64
 #define NO_OFFSET INT64_MAX
 
-/* What the one has measured of the other's clock; NO_OFFSET: nothing. */
+/* Returns how far `of`'s clock is ahead in the most precise measurement by `by`, or NO_OFFSET. */
 static int64_t measured(const struct inspected *by, const struct inspected *of)
 {
     struct json_object *list = out_get(by->probed, "peers");
@@ -35,7 +35,7 @@ static int64_t measured(const struct inspected *by, const struct inspected *of)
     return best;
 }
 
-/* How far the host is ahead of the first one that answers. */
+/* Returns how many microseconds the host's clock is ahead of the first host's. */
 static int64_t ahead(const struct inspected *first, const struct inspected *host)
 {
     int64_t us = measured(first, host), back = measured(host, first);
@@ -55,7 +55,8 @@ static int by_size(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-/* Each host against the middle one: of three, the one that is wrong is named, not the other two. */
+/* Compares each clock with the median, so that the one wrong clock is reported rather than the correct
+ * ones. */
 static void judge_offsets(const struct inspected *const *host, unsigned n, struct findings *f)
 {
     int64_t us[HOSTS_MAX], sorted[HOSTS_MAX], worst = 0;
@@ -82,7 +83,7 @@ static void judge_offsets(const struct inspected *const *host, unsigned n, struc
     }
 }
 
-/* The first service that runs; NULL: none. */
+/* Returns the first active time service, or NULL. */
 static const char *service(struct json_object *facts)
 {
     struct json_object *units = out_get(facts, "services");

@@ -1,4 +1,6 @@
-/* judge_cluster.c - the cluster as a whole: its votes, its nodes, and whether a lost one can be switched off.
+/*
+ * judge_cluster.c - checks the cluster as a whole: its votes, its nodes, and whether a lost node can be
+ * fenced.
  */
 #include "judge.h"
 
@@ -9,7 +11,7 @@
 #include "common/units.h"
 #include "output/output.h"
 
-/* A crash of one of two costs the other its majority. */
+/* Warns about exactly two votes, because one crash then costs the other node its quorum. */
 static void judge_size(struct findings *f, int64_t votes, const char *of)
 {
     if (votes == 2) {
@@ -128,7 +130,7 @@ static void judge_fencing(struct findings *f, struct json_object *fences, struct
     }
 }
 
-/* ---- what else clusterd has to say ---- */
+/* ---- other problems that clusterd reports ---- */
 
 static bool names(struct json_object *list, const char *name)
 {
@@ -152,7 +154,8 @@ static bool is_of_quorum_or_fencing(struct json_object *problem)
            strcmp(code, "no-fence-device") == 0;
 }
 
-/* Nodes, fence devices, VMs and the quorum have tests of their own, volumes a topic. */
+/* Whether another test covers this problem. Nodes, fence devices, VMs, volumes and quorum have their own
+ * tests. */
 static bool is_judged(struct json_object *status, struct json_object *fences, struct json_object *problem)
 {
     const char *about = judge_text(problem, "about");
@@ -189,7 +192,8 @@ static void judge_problems(struct findings *f, struct json_object *status, struc
     }
 }
 
-/* Without clusterd nothing is known of the cluster that a host belongs to. */
+/* Warns about each host that belongs to a cluster, because that cluster cannot be checked without
+ * clusterd. */
 static void judge_membership(const struct inspection *in, struct findings *f)
 {
     for (unsigned i = 0; i < in->hosts; i++) {

@@ -1,4 +1,7 @@
-/* judge_libvirt.c - whether libvirt and QEMU let a cluster manage the VMs, and nothing else does. */
+/*
+ * judge_libvirt.c - checks that libvirt and QEMU let the cluster manage the VMs, and that nothing else
+ * manages them.
+ */
 #include "judge.h"
 
 #include <stdio.h>
@@ -94,7 +97,8 @@ static bool is_open(struct json_object *facts, char *seen, size_t size)
             is(out_get(units, "virtproxyd-tcp.socket"), "active", "active"));
 }
 
-/* A host gets its certificate and the socket from `cluster setup`. */
+/* Applies only to a host with a certificate. `cluster setup` installs the certificate and enables the
+ * socket. */
 static bool tls_is_off(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *units = out_get(facts, "units");
@@ -126,12 +130,12 @@ static bool hook_unread(struct json_object *facts, char *seen, size_t size)
     return out_bool(facts, "hook_unread");
 }
 
-/* Each looks at one host: true, with what it has seen, if that is wrong. */
+/* Per-host tests. is_wrong() returns true if the host has the problem, and describes it in `seen`. */
 static const struct {
     const char *test;
     enum verdict verdict;
     bool (*is_wrong)(struct json_object *facts, char *seen, size_t size);
-    const char *remedy, *well; /* well: what is said once if no host is wrong, or NULL */
+    const char *remedy, *well; /* well: the message if all hosts pass, or NULL */
 } tests[] = {
     {"libvirt", FAILED, refuses,
      "enable and restart libvirt (VMs keep running): systemctl enable libvirtd; systemctl restart libvirtd. "
@@ -173,12 +177,12 @@ static const struct {
      "libvirt accepts no unauthenticated TCP connections"},
 };
 
-/* What has to be the same on all hosts, since VMs that move expect it. */
+/* Settings that must be equal on all hosts, because migrated VMs depend on them. */
 static const struct {
     const char *key, *test;
     enum verdict differs;
     const char *remedy;
-    const char *well; /* before the value that all have */
+    const char *well; /* printed before the value if all hosts agree */
 } same[] = {
     {"security", "security", FAILED,
      "enable AppArmor (or SELinux) on all hosts or on none: a VM that is confined by AppArmor cannot start "
@@ -238,7 +242,7 @@ void judge_libvirt(const struct inspection *in, struct findings *f)
 
             known += facts != NULL;
             if (facts != NULL && tests[i].is_wrong == autostart && out_is_null(facts, "autostart")) {
-                wrong++; /* libvirt has not said it, which is said already */
+                wrong++; /* libvirt did not respond, which is already reported */
             } else if (facts != NULL && tests[i].is_wrong(facts, seen, sizeof seen)) {
                 findings_add(f, tests[i].verdict, in->host[k].host, tests[i].test, tests[i].remedy, "%s",
                              seen);

@@ -1,4 +1,4 @@
-/* judge_memory.c - whether VMs find memory, and what else they use up. */
+/* judge_memory.c - checks each host's memory, and other resources that VMs and clusterd need. */
 #include "judge.h"
 
 #include <stdlib.h>
@@ -11,10 +11,10 @@
 #define STATE_LEAST   (GIB / 2) /* for the journal, its snapshots and the audit trail */
 #define SYNC_MOST_US  100000
 #define SWAPPED_MOST  (GIB / 4)
-#define AIO_OF_GUEST  1024 /* requests that QEMU keeps for each disk thread with io=native */
+#define AIO_OF_GUEST  1024 /* AIO slots that QEMU reserves per disk thread with io=native */
 #define AIO_FEW_TIMES 8
 
-/* True: there is nothing to be said against it. */
+/* Like the following checks, returns true if there is no problem. */
 static bool judge_swap(const char *host, struct json_object *facts, struct findings *f)
 {
     int64_t used = out_int(facts, "swap") - out_int(facts, "swap_free");
@@ -99,7 +99,7 @@ static bool judge_errors(const char *host, struct json_object *facts, struct fin
     return false;
 }
 
-/* What systemd lets all VMs together use; the cluster does not know of it. */
+/* Warns if systemd limits the total memory of all VMs, because the cluster does not know about that limit. */
 static bool judge_slice(const char *host, struct json_object *facts, struct findings *f)
 {
     const char *most = judge_text(facts, "MemoryMax");

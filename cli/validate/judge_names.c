@@ -1,4 +1,4 @@
-/* judge_names.c - whether each host has a name of its own, and whether the others know it. */
+/* judge_names.c - checks that each host has a valid, unique name that the other hosts can resolve. */
 #include "judge.h"
 
 #include <stdio.h>
@@ -47,7 +47,7 @@ static void judge_own(const struct inspection *in, const struct inspected *host,
     }
 }
 
-/* ---- what the others take a name for ---- */
+/* ---- name resolution on the other hosts ---- */
 
 static bool has_address(const struct inspected *host, const char *address)
 {
@@ -61,7 +61,7 @@ static bool has_address(const struct inspected *host, const char *address)
     return false;
 }
 
-/* An address that the name has somewhere, and that is not this host's; NULL: none is known. */
+/* Returns an address that the host's name resolves to but that the host does not have, or NULL. */
 static const char *foreign(const struct inspected *host, struct json_object *found)
 {
     struct json_object *list = out_get(found, "addresses");
@@ -76,7 +76,7 @@ static const char *foreign(const struct inspected *host, struct json_object *fou
     return NULL;
 }
 
-/* One that others can reach it by; for the line in their /etc/hosts. */
+/* Returns an address of the host that the others can reach, for the suggested /etc/hosts line. */
 static const char *address_of(const struct inspected *host)
 {
     struct json_object *list = out_get(judge_facts(host, "network"), "addresses");
@@ -91,7 +91,8 @@ static const char *address_of(const struct inspected *host)
     return "ADDRESS";
 }
 
-/* How the others know this host, and whether it matters: without a certificate VMs come to it by its name. */
+/* Checks how the other hosts resolve this host's name. It matters if the host has no certificate, because
+ * migrations then use the name. */
 static void judge_known(const struct inspection *in, const struct inspected *host, struct findings *f)
 {
     bool by_name = in->status != NULL && !out_bool(judge_facts(host, "names"), "certificate");

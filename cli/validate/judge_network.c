@@ -1,4 +1,4 @@
-/* judge_network.c - whether the hosts reach each other as a cluster has to. */
+/* judge_network.c - checks that the network between the hosts is good enough for a cluster. */
 #include "judge.h"
 
 #include <inttypes.h>
@@ -9,15 +9,15 @@
 #include "output/output.h"
 #include "ways.h"
 
-#define SLOW_US   5000 /* of a half of the packets: the members of a cluster stand side by side */
+#define SLOW_US   5000 /* median round trip; a cluster needs a local network */
 #define SLOW_MBIT 1000
-#define LOST_MAX  10 /* in percent: corosync's token gets lost, too */
+#define LOST_MAX  10 /* in percent; with more loss, corosync loses its token */
 #define IPV6_MTU  1280
 #define NETWORKS  32
 
 /* ---- one network ---- */
 
-/* What all ways of a network have shown. */
+/* The combined probe results of all paths in one network. */
 struct seen {
     struct listing unreached, lossy, slow, cut;
     int64_t sent, received, median_us, worst_us, mtu;
@@ -45,12 +45,13 @@ static void look_at(struct seen *s, const struct way *w)
         listing_add(&s->slow, "%s to %s %.1f ms", from, to, (double)median / 1000);
     }
     if (received > 0 && out_int(w->tried, "full_sent") > 0 && out_int(w->tried, "full_received") == 0) {
-        /* an answer is as long as its question, so both ends miss them */
+        /* List the pair in a fixed order. A reply is as large as its request, so both hosts report the
+         * loss. */
         listing_add(&s->cut, "%s and %s", w->from < w->to ? from : to, w->from < w->to ? to : from);
     }
 }
 
-/* other: there is another network by which all hosts reach each other. */
+/* Adds the findings for one network. `other` means that some network connects all hosts. */
 static void tell(struct seen *s, const char *network, unsigned hosts, bool other, struct findings *f)
 {
     bool lost_much = (s->sent - s->received) * 100 > s->sent * LOST_MAX;
@@ -140,9 +141,9 @@ static void judge_networks(const struct inspection *in, const struct ways *w, st
     }
 }
 
-/* ---- what corosync says ---- */
+/* ---- corosync's links ---- */
 
-/* Its links are tried by itself, all the time. */
+/* Reports the state of corosync's links, which corosync itself monitors continuously. */
 static void judge_links(const struct inspection *in, const struct inspected *host, struct findings *f)
 {
     struct json_object *links = out_get(judge_facts(host, "network"), "links");
@@ -178,7 +179,7 @@ static void judge_links(const struct inspection *in, const struct inspected *hos
 
 /* ---- bridges ---- */
 
-/* A VM on a bridge runs only where there is one of that name. */
+/* Checks that all hosts have the same bridges, because a VM can run only on a host that has its bridge. */
 static void judge_bridges(const struct inspection *in, struct findings *f)
 {
     struct listing all = LISTING_INIT;

@@ -1,4 +1,4 @@
-/* judge_ports.c - whether each host lets in what a cluster sends. */
+/* judge_ports.c - checks that each host accepts connections on the ports that the cluster uses. */
 #include "listing.h"
 #include "output/output.h"
 #include "ways.h"
@@ -13,7 +13,8 @@ static const struct opening {
     {"migration", "TCP 49152 to 49215 (live migration)"},
 };
 
-/* How each firewall is told, and whether `cluster setup` and `cluster join` do it themselves. */
+/* How to open the ports in each firewall, and whether `cluster setup` and `cluster join` do that
+ * automatically. */
 static const struct firewall {
     const char *name, *remedy;
     bool by_setup;
@@ -50,7 +51,7 @@ static const struct firewall *firewall_of(const struct inspected *host)
     return f;
 }
 
-/* What the others find closed on this host. Returns whether anything is. */
+/* Reports the ports on this host that other hosts cannot reach. Returns true if there are any. */
 static bool judge_host(const struct inspection *in, const struct ways *w, const struct inspected *host,
                        struct findings *f)
 {
@@ -60,7 +61,7 @@ static bool judge_host(const struct inspection *in, const struct ways *w, const 
 
     for (size_t p = 0; host->probed != NULL && p < sizeof openings / sizeof *openings; p++) {
         for (unsigned i = 0; i < in->hosts; i++) {
-            /* No host listens for a peer whose addresses are unknown. */
+            /* Skip a peer whose addresses are unknown, because no host listened for it. */
             if (judge_facts(&in->host[i], "network") != NULL &&
                 !ways_open(w, &in->host[i], host, openings[p].port)) {
                 listing_add(&ports, "%s", openings[p].what);

@@ -1,4 +1,4 @@
-/* judge_system.c - whether each host answers, and runs what the others run. */
+/* judge_system.c - checks that each host responds, and runs the same software versions as the others. */
 #include "judge.h"
 
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "ring.h"
 
 static const struct version {
-    const char *key, *least; /* least NULL: any */
+    const char *key, *least; /* least: the minimum version, or NULL */
     enum verdict differs;
     const char *remedy;
 } versions[] = {
@@ -30,7 +30,7 @@ static bool is_older(const char *version, const char *least)
 {
     unsigned a[2] = {0, 0}, b[2] = {0, 0};
 
-    /* what is no version counts as 0.0 */
+    /* An unparsable version counts as 0.0. */
     (void)sscanf(version, "%u.%u", &a[0], &a[1]);
     (void)sscanf(least, "%u.%u", &b[0], &b[1]);
     return a[0] != b[0] ? a[0] < b[0] : a[1] < b[1];
@@ -72,7 +72,7 @@ static void judge_version(const struct inspection *in, const struct version *v, 
     }
 }
 
-/* An update that waits for a reboot, and programs that would manage the same VMs. */
+/* Checks root access, pending reboots, automatic upgrades, and other cluster managers. */
 static void judge_state(const struct inspected *h, struct json_object *facts, struct findings *f)
 {
     struct json_object *managers = out_get(facts, "managers");
@@ -108,7 +108,7 @@ static void judge_state(const struct inspected *h, struct json_object *facts, st
     }
 }
 
-/* What a hand-made corosync.conf gets wrong without corosync saying a word. */
+/* Checks for mistakes in a handwritten corosync.conf that corosync does not report. */
 static void judge_corosync(const struct inspected *h, const struct ring *ring, struct findings *f)
 {
     struct json_object *conf = out_get(judge_facts(h, "membership"), "corosync");
@@ -116,7 +116,7 @@ static void judge_corosync(const struct inspected *h, const struct ring *ring, s
     int64_t token_ms = out_int(out_is_null(running, "token_ms") ? conf : running, "token_ms");
 
     if (conf == NULL || out_bool(conf, "free")) {
-        return; /* setup writes one */
+        return; /* setup writes a new file */
     }
     if (!out_is_null(conf, "ignored")) {
         findings_add(f, WARNING, h->host, "corosync.conf",
@@ -126,7 +126,8 @@ static void judge_corosync(const struct inspected *h, const struct ring *ring, s
                      "interface subsection: %s",
                      out_text(conf, "ignored"));
     }
-    if (token_ms > ring->proposed.most_ms) { /* detection is the token timeout plus 1.2 times as long */
+    if (token_ms >
+        ring->proposed.most_ms) { /* detection takes the token timeout plus consensus (1.2 times that) */
         findings_add(f, WARNING, h->host, "token", ring->remedy,
                      "corosync needs %.0f s to detect a failed host; %.1f s is enough for this cluster",
                      (double)token_ms * 2.2 / 1000, ring->proposed.timeout_ms * 2.2 / 1000);
@@ -141,7 +142,7 @@ static const char *identity(const struct inspected *host, const void *x)
     return out_is_null(facts, member[1]) ? NULL : judge_text(facts, member[1]);
 }
 
-/* Names the first two hosts that have the same; true: there are such. */
+/* Reports the first two hosts that have the same ID. Returns true if there are any. */
 static bool judge_clones(const struct inspection *in, const char *const member[2], const char *test,
                          enum verdict verdict, const char *what, const char *remedy, struct findings *f)
 {

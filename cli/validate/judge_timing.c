@@ -1,4 +1,7 @@
-/* judge_timing.c - whether the times are in an order in which nothing is done too early (timing.h). */
+/*
+ * judge_timing.c - checks that the timeouts are consistent, so that no action happens too early
+ * (timing.h).
+ */
 #include "timing.h"
 
 void judge_timing(const struct inspection *in, struct findings *f)

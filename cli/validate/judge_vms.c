@@ -1,4 +1,4 @@
-/* judge_vms.c - whether each VM could run on another node than its own, now and after a crash. */
+/* judge_vms.c - checks that each VM could run on another node, both by migration and after a crash. */
 #include "judge.h"
 
 #include <stdio.h>
@@ -7,9 +7,9 @@
 #include "common/json.h"
 #include "output/output.h"
 
-#define NAMES_MAX 6 /* VMs that are named; the others are counted */
+#define NAMES_MAX 6 /* VMs named in a finding; the rest are only counted */
 
-/* A node or a volume may have the same name as a VM. */
+/* Whether the problem is about a VM. A node or a volume may have the same name as a VM. */
 static bool is_of_vm(struct json_object *problem)
 {
     if (out_is_null(problem, "code")) { /* an older clusterd */
@@ -18,7 +18,8 @@ static bool is_of_vm(struct json_object *problem)
     return strncmp(judge_text(problem, "code"), "vm-", 3) == 0;
 }
 
-/* What clusterd says of a VM: it cannot run as it is wanted, or on some nodes only, or needs a restart. */
+/* Reports the problems that clusterd lists for a VM: it cannot run, can run only on some nodes, or needs a
+ * restart. Returns their number. */
 static unsigned judge_problems(struct findings *f, struct json_object *problems, const char *vm)
 {
     unsigned found = 0;
@@ -35,7 +36,7 @@ static unsigned judge_problems(struct findings *f, struct json_object *problems,
     return found;
 }
 
-/* What would be in its way if its node were drained. */
+/* Reports if the VM would block a drain of its node. Returns 1 in that case, else 0. */
 static unsigned judge_plan(struct findings *f, struct json_object *plan, const char *vm, const char *owner)
 {
     char hint[160];
@@ -53,9 +54,10 @@ static unsigned judge_plan(struct findings *f, struct json_object *plan, const c
     return 0;
 }
 
-/* ---- processors ---- */
+/* ---- CPU models ---- */
 
-/* The hosts that cannot give a guest this model, "node2, node3"; "": all can, or nothing is known of them. */
+/* Lists the hosts that do not support this CPU model, such as "node2, node3". Skips hosts whose models are
+ * unknown. */
 static const char *lacking(const struct inspection *in, const char *model, char out[256])
 {
     size_t len = 0;
@@ -72,7 +74,7 @@ static const char *lacking(const struct inspection *in, const char *model, char 
     return out;
 }
 
-/* Whether guests get other features on one host than on another, where they take what there is. */
+/* Whether the hosts offer different CPU features to VMs that use the host's CPU model. */
 static bool hosts_differ(const struct inspection *in)
 {
     struct json_object *first = NULL;

@@ -1,4 +1,4 @@
-/* judge_volumes.c - whether all hosts have the same storage, and VMs can rely on it. */
+/* judge_volumes.c - checks that all hosts have the same storage, and that it is suitable for VMs. */
 #include "judge.h"
 
 #include <stdio.h>
@@ -10,9 +10,8 @@
 #include "output/output.h"
 #include "cli.h"
 
-#define FOLDER "/var/lib/clusterd/volumes/"
-#define STAMP_OLD_S                                                                                          \
-    300 /* each node writes its own anew about once a minute; NFS clients may keep an old one */
+#define FOLDER        "/var/lib/clusterd/volumes/"
+#define STAMP_OLD_S   300 /* stamps are rewritten about once a minute, and NFS may cache them */
 #define WRITE_SLOW_US 20000
 #define WRITE_HANG_US 1000000
 #define LEASE_LONG_S  30
@@ -36,7 +35,7 @@ static struct json_object *mount_at(const struct inspected *host, const char *pa
     return find_path(out_get(judge_facts(host, "volumes"), "mounts"), path);
 }
 
-/* What a host that is not a node yet has found at the source of the volume with that path. */
+/* Returns what a host that is not a node yet found at the source of the volume with this path. */
 static struct json_object *source_of(const struct inspected *host, const char *path)
 {
     return find_path(out_get(judge_facts(host, "volumes"), "sources"), path);
@@ -111,7 +110,7 @@ static bool judge_writes(const char *host, const char *name, struct json_object 
     return true;
 }
 
-/* As `status` counts a volume as nearly full. */
+/* Warns if the volume is nearly full, using the same threshold as `status`. */
 static bool judge_room(const char *host, const char *name, struct json_object *m, struct findings *f)
 {
     int64_t size = out_int(m, "size"), free = out_int(m, "free");
@@ -141,7 +140,8 @@ static bool judge_lease(const char *host, const char *name, struct json_object *
     return false;
 }
 
-/* REQ-C3. The `find` command selects the same files as agents/host/inspect_exposure.c. */
+/* Warns about VM files that other users can read (REQ-C3). The suggested `find` command selects the same
+ * files as agents/host/inspect_exposure.c. */
 static bool judge_exposed(const char *host, const char *name, struct json_object *found, const char *cause,
                           const char *fix, struct findings *f)
 {
@@ -171,7 +171,7 @@ static bool judge_exposure(const char *host, const char *name, struct json_objec
            fine;
 }
 
-/* name: in the report. */
+/* Checks one mount on one host. `name` is the test's name in the report. */
 static bool judge_mount(const char *host, const char *name, struct json_object *m, struct findings *f)
 {
     bool fine;
@@ -188,9 +188,10 @@ static bool judge_mount(const char *host, const char *name, struct json_object *
     return judge_lease(host, name, m, f) && fine;
 }
 
-/* ---- all of them ---- */
+/* ---- comparing the hosts ---- */
 
-/* The nodes' stamps there: what one host reads, the others read, too. */
+/* Whether `b` has all node stamp files of `a` with similar times, as it does if both hosts see the same
+ * storage. */
 static bool same_stamps(struct json_object *a, struct json_object *b)
 {
     JSON_EACH(a, it)
@@ -204,7 +205,7 @@ static bool same_stamps(struct json_object *a, struct json_object *b)
     return true;
 }
 
-/* The volume as the host sees it: mounted by clusterd, or else at its source. */
+/* Returns the volume as the host sees it: clusterd's mount, or else the volume's source. */
 static struct json_object *view_of(const struct inspected *host, const char *path)
 {
     return mount_at(host, path) != NULL ? mount_at(host, path) : source_of(host, path);
@@ -260,7 +261,7 @@ static bool judge_everywhere(const struct inspection *in, const char *path, stru
     return fine;
 }
 
-/* The cluster's word about a volume; NULL: there is none. */
+/* Returns the volume's entry in the cluster's status, or NULL. */
 static struct json_object *volume_of(const struct inspection *in, const char *path)
 {
     return find_path(out_get(in->status, "volumes"), path);
@@ -309,7 +310,7 @@ static void judge_path(const struct inspection *in, const char *path, struct fin
     }
 }
 
-/* The first host that has it judges it for all. */
+/* Whether no earlier host has this mount, so that each path is checked only once. */
 static bool is_first(const struct inspection *in, unsigned host, const char *path)
 {
     for (unsigned i = 0; i < host; i++) {
@@ -320,7 +321,8 @@ static bool is_first(const struct inspection *in, unsigned host, const char *pat
     return true;
 }
 
-/* Returns how many there are: volumes, or other storage that is shared. */
+/* Checks each mounted volume or, if `volumes` is false, each other shared file system. Returns their
+ * number. */
 static unsigned judge_mounts(const struct inspection *in, bool volumes, struct findings *f)
 {
     unsigned n = 0;
@@ -340,7 +342,8 @@ static unsigned judge_mounts(const struct inspection *in, bool volumes, struct f
     return n;
 }
 
-/* Nothing is mounted of what is no directory: what clusterd's looks at it have found counts. */
+/* Checks a device or network volume. These have no mount, so the result comes from clusterd's own
+ * monitoring. */
 static void judge_bare(struct json_object *v, struct findings *f)
 {
     bool served = strcmp(judge_text(v, "type"), "network") == 0,
@@ -368,7 +371,7 @@ static void judge_bare(struct json_object *v, struct findings *f)
     }
 }
 
-/* Volumes of the cluster that no host has. */
+/* Checks the cluster's volumes that no host has mounted. Returns their number. */
 static unsigned judge_missing(const struct inspection *in, struct findings *f)
 {
     struct json_object *volumes = out_get(in->status, "volumes");
@@ -394,7 +397,7 @@ static unsigned judge_missing(const struct inspection *in, struct findings *f)
 
 /* ---- a host that is not a node yet ---- */
 
-/* Only some nodes may have a block device, as with DRBD, so a missing one is no failure. */
+/* A missing block device is only a warning, because some nodes may not have it, as with DRBD. */
 static void judge_sources(const struct inspected *host, struct findings *f)
 {
     struct json_object *sources = out_get(judge_facts(host, "volumes"), "sources");
@@ -419,7 +422,7 @@ static void judge_sources(const struct inspected *host, struct findings *f)
     }
 }
 
-/* ---- what the next boot will do ---- */
+/* ---- mounts at the next boot ---- */
 
 static void judge_fstab(const struct inspected *host, struct findings *f)
 {
@@ -433,7 +436,7 @@ static void judge_fstab(const struct inspected *host, struct findings *f)
             has_option(options, "x-systemd.automount")) {
             continue;
         }
-        /* clusterd mounts by itself what had no server at the boot. */
+        /* Only the shutdown order matters. If the server is down at boot, clusterd mounts the share later. */
         if ((has_option(options, "bg") || has_option(options, "nofail")) &&
             strstr(options, "x-systemd.before=clusterd-drain.service") == NULL) {
             findings_add(

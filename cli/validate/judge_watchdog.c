@@ -1,4 +1,4 @@
-/* judge_watchdog.c - whether hardware resets a host that hangs. */
+/* judge_watchdog.c - reports each host's watchdog device, which can reset a host that hangs. */
 #include "judge.h"
 
 #include <stdio.h>
@@ -6,7 +6,7 @@
 #include "compare.h"
 #include "output/output.h"
 
-/* The first of its devices; the kernel numbers them by age. */
+/* Describes the host's first watchdog device, which is the first that the kernel registered. */
 static const char *device(const struct inspected *host, const void *x)
 {
     static char text[2][200];
@@ -34,7 +34,7 @@ static const char *device(const struct inspected *host, const void *x)
     return text[next];
 }
 
-/* Never wrong: where clusterd is not told to use it, the others fence a host that hangs. */
+/* Never fails, because the other nodes fence a hung host if clusterd does not use its watchdog. */
 void judge_watchdog(const struct inspection *in, struct findings *f)
 {
     char all[900];

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #define SHOWN_MAX 8
-#define ROOM      24 /* for " and N more" */
+#define ROOM      24 /* reserved for " and N more" */
 
-/* Whether it is one of the things between the commas. */
+/* Whether the text already contains this item. */
 static bool has(const struct listing *l, const char *one)
 {
     size_t n = strlen(one);

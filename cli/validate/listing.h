@@ -1,6 +1,4 @@
-/*
- * listing.h - several things in one text: "a, b, c and 4 more".
- */
+/* listing.h - builds a short list for a message, such as "a, b, c and 4 more". */
 #ifndef CLI_LISTING_H
 #define CLI_LISTING_H
 
@@ -8,7 +6,7 @@
 
 struct listing {
     char text[512];
-    unsigned n, more; /* that are in the text, and that are not */
+    unsigned n, more; /* items in the text, and items left out */
 };
 
 #define LISTING_INIT                                                                                         \
@@ -16,9 +14,9 @@ struct listing {
         "", 0, 0                                                                                             \
     }
 
-/* What is in it already counts once. */
+/* Adds an item, unless the text already contains it. */
 void listing_add(struct listing *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Its text, complete; nothing is added afterwards. */
+/* Completes the text and returns it. Do not add items afterwards. */
 const char *listing_text(struct listing *l);
 
 #endif

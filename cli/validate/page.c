@@ -1,6 +1,7 @@
 /*
- * page.c - the program that makes a page of a validation: its XML in, HTML out, by report.xsl, which is part
- * of the program. It is one of its own so that clusterctl's other commands do not load libxslt.
+ * page.c - a program that converts a validation's XML to HTML, using the embedded style sheet report.xsl.
+ *
+ * It is a separate program so that clusterctl does not have to load libxslt.
  */
 #include <unistd.h>
 
@@ -27,6 +28,6 @@ int main(void)
     written = out != NULL ? xsltSaveResultToFd(STDOUT_FILENO, out, sheet) : -1;
     xmlFreeDoc(out);
     xmlFreeDoc(in);
-    xsltFreeStylesheet(sheet); /* and style */
+    xsltFreeStylesheet(sheet); /* also frees `style` */
     return written > 0 ? 0 : 1;
 }

@@ -25,7 +25,8 @@ static bool has(const struct inspected *host, const char *key, const char *text)
     return false;
 }
 
-/* Leaves out what ends inside the host, and what others have, too: so do networks for VMs and containers. */
+/* Whether the address is worth probing. Excludes host-internal addresses, and addresses that several hosts
+ * have, as on bridges for VMs and containers. */
 static bool is_its_own(const struct inspection *in, struct json_object *address)
 {
     unsigned have = 0;
@@ -36,7 +37,8 @@ static bool is_its_own(const struct inspection *in, struct json_object *address)
     return have == 1 && !out_bool(address, "inner");
 }
 
-/* from: only those in networks that it is on; NULL: all. */
+/* Returns the host's addresses to probe: those in networks that `from` is also on, or all if `from` is
+ * NULL. */
 static struct json_object *choose(const struct inspection *in, const struct inspected *host,
                                   const struct inspected *from)
 {

@@ -1,5 +1,6 @@
 /*
- * reach.h - what the hosts are to try of each other (agents/host/probe.c).
+ * reach.h - builds the requests with which the hosts probe their connections to each other
+ * (agents/host/probe.c).
  */
 #ifndef CLI_REACH_H
 #define CLI_REACH_H
@@ -9,9 +10,9 @@
 #include <stdint.h>
 
 /*
- * The request of `probe` for one of the hosts: the others' addresses in the networks that it is on, or all of
- * them where there is no such network. id: the same for all hosts, and for no other probing. Owned by the
- * caller.
+ * Returns the `probe` request for one host, owned by the caller. It lists each other host's addresses in
+ * the networks that both share, or all addresses if they share none. `id` must be the same for all hosts,
+ * and unique to this validation.
  */
 struct json_object *reach_request(const struct inspection *in, const struct inspected *self, int64_t id);
 

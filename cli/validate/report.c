@@ -41,16 +41,15 @@ static bool same(struct json_object *a, struct json_object *b, const char *key)
     return strcmp(out_text(a, key), out_text(b, key)) == 0;
 }
 
-/* Several hosts have what is said of this one. */
+/* Whether two per-host results are identical apart from the host, so that they can be merged. */
 static bool is_alike(struct json_object *a, struct json_object *b)
 {
     return !out_is_null(a, "host") && !out_is_null(b, "host") && same(a, b, "result") && same(a, b, "test") &&
            same(a, b, "seen") && same(a, b, "remedy");
 }
 
-/* "  ! node1, node2: " of the i-th test and those after it that say the same; false: one before it has said
- * so.
- */
+/* Prints the prefix for test i and all later identical results, such as " ! node1, node2: ". Returns false
+ * if an earlier line already covered the test. */
 static bool print_hosts(struct json_object *tests, size_t i, enum colour mark)
 {
     struct json_object *t = json_object_array_get_idx(tests, i);

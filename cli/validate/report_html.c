@@ -1,4 +1,4 @@
-/* report_html.c - the validation's page, which a program of its own makes (page.c). */
+/* report_html.c - writes the validation report as HTML, by running the program in page.c. */
 #include "report.h"
 
 #include <errno.h>
@@ -19,7 +19,7 @@
 
 extern char **environ;
 
-/* Writes the document's XML, and has it read from its beginning. */
+/* Writes the document to `fd` as XML, and rewinds the file. */
 static bool put_xml(struct json_object *document, int fd)
 {
     xmlDoc *doc = output_tree(document, "validation");
@@ -34,7 +34,7 @@ static bool put_xml(struct json_object *document, int fd)
     return good;
 }
 
-/* Runs the program until it ends, which it does within a minute. */
+/* Runs the program to completion; the program limits itself to one minute. Returns true on success. */
 static bool run(int in, int out)
 {
     char *const argv[] = {(char *)(uintptr_t)CLUSTERD_PAGE_PROGRAM, NULL};
@@ -51,7 +51,7 @@ static bool run(int in, int out)
     return rc == 0 && WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-/* The page's text, owned by the caller; NULL: it cannot be made. */
+/* Returns the HTML text (owned by the caller), or NULL on failure. */
 static char *page(struct json_object *document, size_t *size)
 {
     int in = memfd_create("validation", MFD_CLOEXEC), out = memfd_create("page", MFD_CLOEXEC);

@@ -10,7 +10,7 @@
 #define MTU_MAX           65536
 #define SAFE_MTU          1280 /* assumed where full-size packets are lost */
 
-/* Another host's answer may contain any number. */
+/* Returns a member clamped to 0..most, because another host's reply may contain any number. */
 static unsigned bounded(struct json_object *o, const char *key, int64_t most)
 {
     int64_t value = out_int(o, key);
@@ -70,7 +70,7 @@ static unsigned corosync_round_trip_us(const struct inspection *in)
     return slowest;
 }
 
-/* The node list of the first host that belongs to a cluster, or NULL. */
+/* Returns the node list of the first host that belongs to a cluster, or NULL. */
 static struct json_object *configured_nodes(const struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {

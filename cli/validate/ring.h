@@ -1,5 +1,6 @@
 /*
- * ring.h - what a validation has measured on corosync's links, and the settings that suit them. Pure.
+ * ring.h - summarizes the measurements of corosync's links, and proposes settings for them. The code does
+ * no I/O.
  */
 #ifndef CLI_VALIDATE_RING_H
 #define CLI_VALIDATE_RING_H
@@ -11,13 +12,14 @@
 struct totem_network ring_measure(const struct inspection *in, struct json_object *addresses);
 
 struct ring {
-    unsigned nodes; /* 0: no host belongs to a cluster */
+    unsigned nodes; /* 0 if no host belongs to a cluster */
     struct totem_network network;
     struct totem proposed;
     char remedy[200]; /* how to set the proposed token timeout */
 };
 
-/* For the cluster in the hosts' corosync.conf. Without probes, the round trip is corosync's own figure. */
+/* Measures the cluster in the hosts' corosync.conf. Without probes, uses the round trip that corosync
+ * reports. */
 void ring_init(struct ring *r, const struct inspection *in);
 
 #endif

@@ -17,11 +17,11 @@
 #define CLUSTERD "/etc/clusterd/clusterd.conf"
 #define COROSYNC "/etc/corosync/corosync.conf"
 
-/* What clusterd does without being told, by clusterd(8), and what it does by itself. */
+/* clusterd's defaults (see clusterd(8)) and built-in limits. */
 #define ELECTION_MS 400
 #define COMMIT_MS   2000
-#define LOCKS_MS    360000 /* so long a start waits for the locks of a dead host */
-#define LOOKS       3      /* a fence agent asks for the power, switches it, and asks again */
+#define LOCKS_MS    360000 /* how long a start waits for a failed host's locks */
+#define LOOKS       3      /* a fence agent makes three requests: status, off, status */
 
 /* ---- rows ---- */
 
@@ -42,7 +42,7 @@ static struct time_row *add(struct times *t, int64_t ms, const char *set, const 
     return r;
 }
 
-/* For a row whose name is not that of a setting. */
+/* Sets the title of a row that is not named after a setting. */
 static struct time_row *titled(struct time_row *r, const char *title, ...)
     __attribute__((format(printf, 2, 3)));
 static struct time_row *titled(struct time_row *r, const char *title, ...)
@@ -55,7 +55,7 @@ static struct time_row *titled(struct time_row *r, const char *title, ...)
     return r;
 }
 
-/* What holds is said as well; remedy: for when it does not. */
+/* Records a row's bound and its reason. If `holds` is false, the row becomes a warning with `remedy`. */
 static void must(struct time_row *r, bool holds, const char *remedy, const char *why, const char *bound, ...)
     __attribute__((format(printf, 5, 6)));
 static void must(struct time_row *r, bool holds, const char *remedy, const char *why, const char *bound, ...)
@@ -72,13 +72,13 @@ static void must(struct time_row *r, bool holds, const char *remedy, const char 
     }
 }
 
-/* What a setting may not break either (core/timing.h). */
+/* Adds a row for a bound that clusterd also enforces when an option is set (core/timing.h). */
 static void put(struct times *t, const char *set, const struct time_order *o)
 {
     must(add(t, o->ms, set, "%s", o->name), o->holds, o->remedy, o->why, "%s", o->bound);
 }
 
-/* ---- what there is ---- */
+/* ---- reading the values ---- */
 
 static int64_t number(struct json_object *o, const char *key)
 {
@@ -87,7 +87,8 @@ static int64_t number(struct json_object *o, const char *key)
     return value != NULL ? strtoll(json_object_get_string(value), NULL, 10) : 0;
 }
 
-/* The greatest of all hosts; 0: none has said it. */
+/* Returns the largest value of all hosts, using `dflt` for a host that has not set it. Returns 0 if no
+ * host reported. */
 static int64_t greatest(const struct inspection *in, const char *key, int64_t dflt)
 {
     int64_t most = 0;
@@ -114,9 +115,10 @@ int64_t timing_option(struct json_object *options, const char *key)
     return 0;
 }
 
-/* ---- the ring and the journal ---- */
+/* ---- corosync and the journal ---- */
 
-/* Returns what corosync needs to take a dead host out of its ring. */
+/* Checks the token and consensus timeouts. Returns the time that corosync needs to detect a failed host,
+ * or 0 if unknown. */
 static int64_t look_at_ring(const struct inspection *in, struct times *t)
 {
     int64_t token = greatest(in, "token_ms", 0), consensus = greatest(in, "consensus_ms", 0);
@@ -206,7 +208,7 @@ static void look_at_journal(const struct inspection *in, struct times *t)
     }
 }
 
-/* ---- without quorum ---- */
+/* ---- loss of quorum ---- */
 
 static void look_at_quorum(const struct inspection *in, struct times *t, int64_t ring)
 {
@@ -219,7 +221,8 @@ static void look_at_quorum(const struct inspection *in, struct times *t, int64_t
     }
 }
 
-/* A guest that was given more time than others to shut down, and would be killed. */
+/* Checks each VM with a longer stop_timeout_ms than the default, because a node without quorum might kill
+ * it during its shutdown. */
 static void look_at_stops(const struct inspection *in, struct times *t)
 {
     int64_t share = FORCE_PERCENT - BEGIN_PERCENT,
@@ -254,9 +257,10 @@ static void look_at_grace(const struct inspection *in, struct times *t)
     }
 }
 
-/* ---- a lost node is off ---- */
+/* ---- fencing ---- */
 
-/* The device that clusterd.conf names. /dev/watchdog, or a link to it, is the first one. */
+/* Returns the watchdog device that clusterd.conf names. /dev/watchdog, or a link to it, means the first
+ * device. */
 static struct json_object *watchdog_at(struct json_object *devices, const char *path)
 {
     const char *slash = strrchr(path, '/');
@@ -269,7 +273,8 @@ static struct json_object *watchdog_at(struct json_object *devices, const char *
     return out_length(devices) > 0 ? json_object_array_get_idx(devices, 0) : NULL;
 }
 
-/* How long its watchdog can take to reset it, in ms; 0: clusterd has none there. */
+/* Returns how long the node's watchdog can take to reset it, in ms, or 0 if clusterd uses no watchdog
+ * there. */
 static int64_t watchdog_ms(const struct inspection *in, const char *node)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
@@ -308,7 +313,7 @@ static void look_at_watchdogs(const struct inspection *in, struct times *t)
     }
 }
 
-/* What one look at the power takes: the test has asked for each of its nodes. */
+/* Returns the duration of one status query. The device's test made one query for each of its nodes. */
 static int64_t look_ms(struct json_object *fence)
 {
     struct json_object *test = out_get(fence, "test");
@@ -327,7 +332,7 @@ int64_t timing_fence_ms(struct json_object *fence)
     return look > 0 ? LOOKS * look + 1000 * waits_s : 0;
 }
 
-/* What each device needs to switch off. */
+/* Checks that each fence device can power a host off well within fence_timeout_ms. */
 static void look_at_fences(const struct inspection *in, struct times *t)
 {
     int64_t all = timing_option(in->options, "fence_timeout_ms");
@@ -351,7 +356,7 @@ static void look_at_fences(const struct inspection *in, struct times *t)
     }
 }
 
-/* ---- its storage lets go ---- */
+/* ---- NFS leases ---- */
 
 static bool is_new(const struct times *t, const char *name)
 {

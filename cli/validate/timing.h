@@ -1,6 +1,7 @@
 /*
- * timing.h - all times by which a cluster loses a node and goes on, each with what it must be more or less
- * than: pure, from what the hosts and clusterd have said.
+ * timing.h - lists the timeouts involved in a failover, each with the bound that it must satisfy.
+ *
+ * The values come from the hosts' facts and from clusterd. Only timing_print() does I/O.
  */
 #ifndef CLI_TIMING_H
 #define CLI_TIMING_H
@@ -11,10 +12,10 @@
 
 struct time_row {
     enum verdict verdict;
-    char name[80]; /* the test's id */
+    char name[80]; /* the test's ID */
     char title[112], value[32];
-    char set[96];    /* where */
-    char bound[128]; /* "more than …" */
+    char set[96];    /* where the value is set */
+    char bound[128]; /* such as "more than …" */
     char why[160], remedy[200];
 };
 
@@ -24,11 +25,12 @@ struct times {
 };
 
 void timing_look(const struct inspection *in, struct times *t);
-/* A cluster option's value in the answer of `option list`; 0 if it is missing. */
+/* Returns a cluster option's value from the reply to `option list`, or 0 if it is missing. */
 int64_t timing_option(struct json_object *options, const char *key);
-/* Estimates a power-off from the device's status query; 0 if it was not queried. */
+/* Estimates how long the device needs to power a host off, from its status query. Returns 0 if it was not
+ * queried. */
 int64_t timing_fence_ms(struct json_object *fence);
-/* As a table, for people. */
+/* Prints the rows as a table. */
 void timing_print(const struct times *t);
 
 #endif

@@ -19,12 +19,12 @@
 #define ETHERNET_MTU 1500
 #define SMALLEST_MTU 576
 #define HEADER_BYTES 150    /* IPv6, UDP, knet and its encryption */
-#define PACKETS      48     /* in a message of corosync's default size, on Ethernet */
+#define PACKETS      48     /* packets per message of corosync's default size, on Ethernet */
 #define WINDOW_BYTES 256000 /* corosync.conf(5), window_size */
 #define WINDOW       50     /* corosync's default */
 #define WINDOW_MAX   300
 
-/* knet gives a link up when no reply to its pings has arrived for this long. */
+/* Returns how long knet waits for a ping reply before it declares a link down. */
 static unsigned link_timeout_ms(const struct totem_network *network)
 {
     unsigned pings = network->loss_percent > 0 ? 5 : 2;

@@ -1,5 +1,6 @@
 /*
- * totem.h - derives corosync's timeouts and packet sizes from the network and the node count. Pure.
+ * totem.h - derives corosync's timeouts and packet sizes from the network and the node count. The code
+ * does no I/O.
  */
 #ifndef CLI_SETUP_TOTEM_H
 #define CLI_SETUP_TOTEM_H

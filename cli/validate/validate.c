@@ -14,7 +14,7 @@
 #define INSPECT_MS 60000
 #define PROBE_MS   40000
 
-/* Says what takes a while; whoever runs it by a timer hears only the end. */
+/* Announces a slow step, but only on a terminal, so that a scheduled run prints only the result. */
 static void say(const struct cli *c, const char *what)
 {
     if (isatty(STDERR_FILENO)) {
@@ -32,7 +32,7 @@ static bool is_node(const struct inspection *in, const char *host)
     return out_find(out_get(in->status, "nodes"), "name", host) != NULL;
 }
 
-/* Drops the status where none of the hosts is a node of the cluster here. */
+/* Drops the status unless at least one of the hosts is a node of the local cluster. */
 static void keep_status(struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
@@ -44,7 +44,7 @@ static void keep_status(struct inspection *in)
     in->status = NULL;
 }
 
-/* Those that are asked for; else the nodes of the cluster that are awake; else this one. */
+/* Selects the named hosts, or else the cluster's nodes that are not asleep, or else this host. */
 static void choose_hosts(struct validation *v, char *const *host, unsigned hosts)
 {
     struct json_object *nodes = out_get(v->in.status, "nodes");
@@ -70,9 +70,10 @@ static void choose_hosts(struct validation *v, char *const *host, unsigned hosts
     keep_status(&v->in);
 }
 
-/* ---- asking ---- */
+/* ---- inspecting the hosts ---- */
 
-/* After an interrupted join, the new host is already a node but does not run clusterd yet. */
+/* Chooses how to reach a host. A joining host needs SSH: after an interrupted join it is a node, but does
+ * not run clusterd yet. */
 static enum ask_way way(const struct inspection *in, const char *host)
 {
     bool joins = in->joining != NULL && strcmp(host, in->joining) == 0;
@@ -80,7 +81,8 @@ static enum ask_way way(const struct inspection *in, const char *host)
     return ask_is_here(host) ? ASK_HERE : is_node(in, host) && !joins ? ASK_CLUSTER : ASK_SSH;
 }
 
-/* One for each host that is to be asked, in their order; owned by the caller. */
+/* Returns one query per host, owned by the caller. With `answered`, skips the hosts that did not reply to
+ * `inspect`. */
 static struct asked *prepare(const struct inspection *in, unsigned *n, bool answered)
 {
     struct asked *asked = calloc(in->hosts, sizeof *asked);
@@ -110,8 +112,8 @@ static const char *null_member(struct json_object *o)
     return NULL;
 }
 
-/* A host may have any version, so judges expect any type everywhere; but what is null is not there. Returns
- * the answer. */
+/* Recursively removes null values from a reply, and returns the reply. A host may run any version, so the
+ * judges accept any type, but they do not expect nulls. */
 static struct json_object *without_nulls(struct json_object *o)
 {
     const char *key;
@@ -206,7 +208,7 @@ void validate_inspect_silent(struct validation *v)
     }
 }
 
-/* ---- what they reach of each other ---- */
+/* ---- probing the connections ---- */
 
 static void probe(struct cli *c, struct inspection *in)
 {
@@ -215,7 +217,7 @@ static void probe(struct cli *c, struct inspection *in)
     struct asked *asked = prepare(in, &n, true);
 
     if (getrandom(&id, sizeof id, 0) != (ssize_t)sizeof id) {
-        id = getpid(); /* it only tells these probes from another validation's */
+        id = getpid(); /* it only has to differ from other validations' IDs */
     }
     for (unsigned i = 0; i < in->hosts; i++) {
         if (in->host[i].facts != NULL) {

@@ -1,11 +1,10 @@
 /*
- * validate.h - asks hosts all that a validation needs, and judges it.
+ * validate.h - collects the data for a validation from the hosts, and evaluates it.
  *
- * `validate` does all of it at once; `cluster setup` and `cluster join` decide something between the steps:
- *
- *     validate_inspect()   what each host says of itself
- *     validate_probe()     what they reach of each other
- *     validate_judge()     from here on v->findings
+ * `validate` runs these steps in one go; `cluster setup` and `cluster join` make decisions between them:
+ *   validate_inspect()   each host reports its own facts
+ *   validate_probe()     the hosts test their connections to each other
+ *   validate_judge()     fills v->findings
  */
 #ifndef CLI_VALIDATE_H
 #define CLI_VALIDATE_H
@@ -19,15 +18,16 @@ struct validation {
     char here[256]; /* this host's name */
 };
 
-/* The hosts as an operator names them (borrowed until validate_fini()); this one may be among them by its
- * name. None: the nodes of this host's cluster, or this host alone. */
+/* Inspects the named hosts, which may include this one. The names are borrowed until validate_fini().
+ * Without names, inspects the nodes of this host's cluster, or else only this host. */
 void validate_inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts);
-/* The same for this node and a host that joins its cluster. */
+/* Like validate_inspect(), for this node and a host that joins its cluster. */
 void validate_inspect_join(struct cli *c, struct validation *v, char *const host[2]);
-/* Asks nodes over SSH that did not answer through clusterd. For `cluster setup`, which starts clusterd. */
+/* Inspects over SSH the nodes that did not reply through clusterd. Used by `cluster setup`, which starts
+ * clusterd. */
 void validate_inspect_silent(struct validation *v);
 void validate_probe(struct cli *c, struct validation *v);
-/* … of which this is what clusterd has to say. */
+/* The part of validate_probe() that queries clusterd and tests the fence devices. */
 void validate_cluster(struct cli *c, struct validation *v);
 void validate_judge(struct validation *v);
 void validate_fini(struct validation *v);

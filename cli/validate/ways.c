@@ -77,7 +77,7 @@ bool way_reaches(const struct way *w)
     return out_int(w->tried, "received") > 0;
 }
 
-/* The address that the others use of a node: that of corosync's first link. NULL: it is none yet. */
+/* Returns the address of the node's first corosync link, or NULL if the host is not a node yet. */
 static const char *used_address(const struct inspected *host)
 {
     struct json_object *links = out_get(judge_facts(host, "network"), "links");

@@ -3,7 +3,7 @@
 #include "common/json.h"
 #include "output/output.h"
 
-/* Names and errors are text: what would end it, or the line, is escaped. */
+/* Escapes line breaks and backslashes, and also double quotes if `quoted`. */
 static void write_text(FILE *out, const char *text, bool quoted)
 {
     for (const char *p = text; *p != '\0'; p++) {
@@ -46,7 +46,7 @@ void metrics_write(FILE *out, struct json_object *families)
         for (size_t k = 0; k < out_length(samples); k++) {
             struct json_object *s = json_object_array_get_idx(samples, k);
 
-            /* Of a histogram: which of its series. */
+            /* "part" is the name suffix of a histogram's series. */
             (void)fprintf(out, "%s%s", name, out_is_null(s, "part") ? "" : out_text(s, "part"));
             write_labels(out, out_get(s, "labels"));
             (void)fprintf(out, " %s\n", json_object_to_json_string(out_get(s, "value")));

@@ -38,7 +38,7 @@ static void print_hosts(struct json_object *plan, struct json_object *by_host)
     table_print(t, 0);
 }
 
-/* One row for each change, with the hosts that get it. */
+/* Prints one row per package change, with the hosts that get it. */
 static void print_packages(struct json_object *by_host)
 {
     AUTO_JSON struct json_object *changes = json_object_new_object();

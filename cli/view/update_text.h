@@ -1,14 +1,13 @@
-/*
- * update_text.h - the plan and the outcome of a rolling update, for people.
- */
+/* update_text.h - prints the plan and the outcome of a rolling update as text. */
 #ifndef CLI_UPDATE_TEXT_H
 #define CLI_UPDATE_TEXT_H
 
 #include "cli.h"
 
-/* plan: the answer to `update plan`, with the members that cmd/update.c adds. by_host: their packages. */
+/* `plan` is the reply to `update plan`, with the members that cmd/update.c adds. `by_host` has each host's
+ * package list. */
 void update_print_plan(struct json_object *plan, struct json_object *by_host);
-/* op: an update that is done. */
+/* Compares a completed update with its plan. */
 void update_print_outcome(struct json_object *op);
 
 #endif
