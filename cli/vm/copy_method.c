@@ -17,7 +17,7 @@
 /* Smaller than PIPE_BUF, so that it is read in one piece. */
 struct finding {
     char method[1400], kept_file[1024];
-    int64_t kept_bytes; /* -1: no file is reused */
+    int64_t kept_bytes; /* -1 if no file is reused */
 };
 
 static bool has_snapshots(const char *path)
@@ -74,7 +74,7 @@ static void apply(struct json_object *file, const struct finding *f)
     }
 }
 
-/* In a child, because the storage may hang. */
+/* Examines the files in a child process, because the storage may hang. */
 void copy_method_add(struct json_object *row)
 {
     struct json_object *files = out_get(row, "files");

@@ -1,6 +1,6 @@
 /*
- * copy_method.h - how each image of a planned storage migration will be copied. The daemon cannot tell,
- * because it never reads a volume.
+ * copy_method.h - predicts how a planned storage migration will copy each image. The daemon cannot do
+ * this, because it never reads a volume.
  */
 #ifndef CLI_COPY_METHOD_H
 #define CLI_COPY_METHOD_H
@@ -8,8 +8,9 @@
 struct json_object;
 
 /*
- * Sets "method" for the files of a plan's row that have internal snapshots, or a kept file on their target
- * volume. The latter also get "kept_file", and "kept_bytes" if that file can be reused.
+ * Sets "method" for each file in a plan's row that has internal snapshots, or for which --keep left a file
+ * on the target volume. The latter case also sets "kept_file", and "kept_bytes" if that file can be
+ * reused.
  */
 void copy_method_add(struct json_object *row);
 

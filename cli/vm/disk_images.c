@@ -13,9 +13,9 @@
 #include "output/output.h"
 #include "request/query.h"
 
-#define SCREEN_MIN  16 /* VMs */
+#define SCREEN_MIN  16 /* fewer VMs are checked one by one */
 #define PROGRESS_MS 5000
-#define KNOWN_MAX   4000 /* bytes: one value of an event */
+#define KNOWN_MAX   4000 /* bytes; must fit in one value of an event */
 
 static void name_by_volumes(struct domain *d, struct json_object *all)
 {
@@ -54,7 +54,7 @@ static void add_reason(struct json_object *reasons, const char *text)
     append_text(reasons, out_clean(text));
 }
 
-/* The agent has named both files already. */
+/* Whether one of the agent's reasons already names both files. */
 static bool is_said(struct json_object *reasons, const char *a, const char *b)
 {
     for (size_t i = 0; i < out_length(reasons); i++) {
@@ -149,9 +149,9 @@ struct json_object *images_objections(struct cli *c, struct json_object *args)
     return reasons;
 }
 
-/* ---- many VMs ---- */
+/* ---- checking many VMs together ---- */
 
-/* What is the same for all VMs, and is fetched once. */
+/* Data that is the same for all VMs, and is fetched once. */
 struct screening {
     struct json_object *volumes;
     struct json_object *others; /* the disks of the cluster's VMs; NULL until the first new VM */
@@ -165,8 +165,8 @@ static struct json_object *images_request(const struct screening *s, const char 
     return args;
 }
 
-/* Appends the VM's disks to the list, under its number. False: it needs its own check, because it has run in
- * this cluster before. */
+/* Appends the VM's disks to the list, under its number. Returns false if the VM needs its own check, for
+ * example because it has run in this cluster before. */
 static bool list_disks(struct cli *c, struct screening *s, struct json_object *args, size_t number,
                        struct buf *list)
 {

@@ -1,27 +1,25 @@
-/*
- * disk_images.h - asks the operator before a VM gets a disk that is not its newest state (D10).
- */
+/* disk_images.h - asks the operator before a VM gets a disk image that may be outdated (D10). */
 #ifndef CLI_IMAGES_H
 #define CLI_IMAGES_H
 
 #include "cli.h"
 #include "domain/domain.h"
 
-/* Names the images below a volume's source by the volume's own path, as the cluster does. 0, or the code of
- * the printed error. */
+/* Rewrites image paths below a volume's source to the volume's own path, as the cluster does. Returns 0,
+ * or the code of the printed error. */
 int images_name(struct cli *c, struct domain *d);
 /*
- * Checks the disks of a domain that is about to be added, whose request `vm add` is args. Returns the reasons
- * to ask, as an array of texts owned by the caller. Adds to args the overlays that need no second question.
- * What this host cannot read is checked when the VM starts.
+ * Checks the disks of a VM that is about to be added; `args` is its `vm add` request. Returns the reasons
+ * to ask for confirmation, as an array of strings owned by the caller. Adds to `args` the overlays found,
+ * so that the operator is not asked about them again. Images that this host cannot read are checked when
+ * the VM starts.
  */
 struct json_object *images_objections(struct cli *c, struct json_object *args);
-/* adds: an array of such args. Sets harmless[i] if images_objections() would find nothing for that VM. For
- * many VMs this is much faster, because it reads each directory and each image once. */
+/* `adds` is an array of `vm add` requests. Sets harmless[i] if images_objections() would find nothing for
+ * that VM. For many VMs this is much faster, because it reads each directory and each image once. */
 void images_screen(struct cli *c, struct json_object *adds, bool *harmless);
-/* Asks about the reasons, if there are any; with --yes it prints them. 0, or RC_REFUSED with the error
- * printed.
- */
+/* Asks for confirmation if there are any reasons; with --yes, only prints them. Returns 0, or RC_REFUSED
+ * after printing the error. */
 int images_confirm(struct cli *c, const char *vm, struct json_object *reasons);
 
 #endif

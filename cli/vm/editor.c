@@ -11,7 +11,7 @@
 
 extern char **environ;
 
-/* As git reads them: a command with its arguments, quotes and all. */
+/* Like git, treats $VISUAL and $EDITOR as shell commands, which may have arguments and quotes. */
 static const char command[] =
     "e=${VISUAL:-$EDITOR}; [ \"$e\" ] || { e=editor; command -v editor >/dev/null || e=vi; }; "
     "eval \"$e \\\"\\$1\\\"\"";
@@ -37,7 +37,7 @@ int draft_init(struct draft *d, struct cli *c, const char *name, const char *tex
         n = snprintf(d->path, sizeof d->path, "%s/%.64s-XXXXXX.xml", dir && *dir ? dir : "/tmp", name);
 
     if (n > 0 && (size_t)n < sizeof d->path) {
-        fd = mkstemps(d->path, (int)strlen(".xml")); /* 0600: it may have passwords in it */
+        fd = mkstemps(d->path, (int)strlen(".xml")); /* mode 0600, because it may contain passwords */
     }
     if (fd < 0 || !write_all(fd, text) || close(fd) != 0) {
         return cli_refuse(c, RC_IO, "set TMPDIR to a writable directory", "cannot write '%s': %s", d->path,
@@ -46,7 +46,7 @@ int draft_init(struct draft *d, struct cli *c, const char *name, const char *tex
     return 0;
 }
 
-/* Ctrl-C is the editor's. */
+/* Waits for the editor and returns its status. Ignores Ctrl-C, which belongs to the editor. */
 static int wait_for(pid_t pid)
 {
     const struct sigaction ignore = {.sa_handler = SIG_IGN};

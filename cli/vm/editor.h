@@ -1,20 +1,19 @@
-/*
- * editor.h - a text that a person edits, in a file of its own.
- */
+/* editor.h - lets the user edit a text in a temporary file. */
 #ifndef CLI_EDITOR_H
 #define CLI_EDITOR_H
 
 #include "cli.h"
 
 struct draft {
-    char path[256]; /* of the file, which only its owner may read */
+    char path[256]; /* the file, readable only by its owner */
 };
 
-/* Writes the text into a new file. 0, or a code of rc.h with the error printed. name: part of the file's. */
+/* Writes the text to a new file whose name includes `name`. Returns 0, or the code of the printed error. */
 int draft_init(struct draft *d, struct cli *c, const char *name, const char *text);
-/* Has $VISUAL, $EDITOR, or the system's editor change it. 0, or the same. */
+/* Opens the file in $VISUAL, $EDITOR or the system's editor. Returns 0, or the code of the printed error. */
 int draft_edit(const struct draft *d, struct cli *c);
-/* Removes the file. Else it stays, for the text in it may be all that there is of somebody's work. */
+/* Removes the file. It is never removed automatically, because it may be the only copy of the user's
+ * edits. */
 void draft_remove(const struct draft *d);
 
 #endif

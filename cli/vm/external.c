@@ -24,7 +24,7 @@ void external_put_networks(const struct cli *c, struct json_object *params)
     free(map);
 }
 
-/* ---- the question ---- */
+/* ---- prompting for networks ---- */
 
 static bool can_ask(const struct cli *c)
 {
@@ -106,7 +106,7 @@ bool external_ask_networks(struct cli *c, const char *vm, struct json_object *ch
 
 /* ---- the survey ---- */
 
-/* NULL if the request fails; owned by the caller. */
+/* Returns the reply (owned by the caller), or NULL if the request fails. */
 static struct json_object *try_request(struct cli *c, const char *command, struct json_object *args)
 {
     struct json_object *result = NULL;
@@ -119,7 +119,8 @@ static struct json_object *try_request(struct cli *c, const char *command, struc
     return result;
 }
 
-/* params is taken over. Without "hypervisor", the VM's destination is this node. */
+/* Runs the agent's action `survey`, and takes ownership of `params`. Without "hypervisor" in `params`, the
+ * VM's destination is this node. */
 static struct json_object *survey(struct cli *c, const char *vm, const char *xml, struct json_object *params)
 {
     AUTO_JSON struct json_object *how = try_request(c, "node libvirt", client_args("node", NULL, NULL));

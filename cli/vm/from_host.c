@@ -53,7 +53,7 @@ static int check_options(struct cli *c)
 
 struct display {
     struct progress progress;
-    struct json_object *op; /* as progress.h expects an operation */
+    struct json_object *op; /* a stand-in operation for progress.h */
 };
 
 static void show_progress(void *arg, const char *line)
@@ -76,7 +76,8 @@ static struct json_object *agent_params(struct cli *c)
     AUTO_JSON struct json_object *managed = NULL;
     struct err err = ERR_INIT;
 
-    /* libvirt does not show that a stopped VM belongs to a cluster. Usually no clusterd answers here. */
+    /* Ask a local clusterd, if there is one, because libvirt does not show that a stopped VM belongs to a
+     * cluster. */
     (void)client_call(c, "vm show", client_args("vm", c->arg[0], NULL), &managed, &err);
     return client_args(
         "domain", c->arg[0], "hypervisor", cli_value(c, "from-host"), "remote_uri", cli_value(c, "to-host"),
@@ -159,7 +160,7 @@ static void print_notes(struct cli *c, struct json_object *notes)
     }
 }
 
-/* The notes name what is left behind, so they are printed with --json too. */
+/* Prints the failure. The notes name what was left behind, so they are printed with --json too. */
 static int fail(struct cli *c, struct json_object *report, struct err *err)
 {
     struct json_object *errors = out_get(report, "errors");

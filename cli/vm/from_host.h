@@ -6,7 +6,7 @@
 
 #include "cli.h"
 
-/* 0, or the code of the printed error. */
+/* Runs the migration. Returns 0, or the code of the printed error. */
 int from_host_move(struct cli *c);
 
 #endif

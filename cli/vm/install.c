@@ -11,7 +11,7 @@
 #include "domain/adapt.h"
 #include "domain/xml_read.h"
 
-#define LOOK_BYTES (1u << 20) /* a partition table, or a file system, begins in there */
+#define LOOK_BYTES (1u << 20) /* a partition table or file system begins within this range */
 
 static uint64_t big_endian(const unsigned char *p, unsigned bytes)
 {
@@ -36,8 +36,8 @@ static bool is_zero(int fd, uint64_t from, size_t len)
     return zero;
 }
 
-/* Of a qcow2 image: the guest has written nothing while its first table names no cluster, and what lies below
- * it would be seen through it. Any other image is taken as raw. */
+/* Whether nothing was written to the image. A qcow2 image is empty if it has no backing file and its L1
+ * table is all zeros. Any other image is treated as raw. */
 static bool is_empty_image(const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -60,7 +60,7 @@ static bool is_empty_image(const char *path)
     return empty;
 }
 
-/* A file of the first document is there, or belongs to the second as well. */
+/* Whether an installation file is readable on this host. An empty path passes. */
 static bool is_at_hand(const char *path, char *why, size_t size)
 {
     if (*path == '\0' || access(path, R_OK) == 0) {

@@ -1,6 +1,9 @@
 /*
- * install.h - `virt-install --print-xml` prints two documents: the VM is installed by the first one, and
- * starts by the second from then on. Whether there is something to install is seen on this host.
+ * install.h - decides, on this host, whether a VM from `virt-install --print-xml` still needs its
+ * installation.
+ *
+ * virt-install can print two XML documents: the first for the installation, and the second for all later
+ * starts.
  */
 #ifndef CLI_INSTALL_H
 #define CLI_INSTALL_H
@@ -8,8 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Whether the VM's first start is to use the first of the text's documents: its disk is empty, or it has a
- * drive for cloud-init, and all that it needs is there. Else why[] says why not; it is empty where there is
+/* Whether the VM's first start should use the first document: its disk is empty or it has a cloud-init
+ * drive, and all installation files exist. Otherwise `why` has the reason, which is empty if there is only
  * one document. */
 bool install_is_due(const char *xml, size_t len, char *why, size_t size);
 

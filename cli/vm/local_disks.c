@@ -19,11 +19,11 @@
 #define X(text) ((const xmlChar *)(text))
 
 struct plan {
-    struct json_object *volumes; /* the reply of `volume list`; owned */
+    struct json_object *volumes; /* the reply to `volume list`; owned */
     struct admission in;         /* its list of volumes is owned */
-    struct domain before;        /* as libvirt has it */
-    struct domain after;         /* with the paths that the disks will have */
-    struct json_object *paths;   /* of each disk that moves, the old and the new one; owned */
+    struct domain before;        /* the domain as libvirt has it now */
+    struct domain after;         /* the domain with the disks' new paths */
+    struct json_object *paths;   /* old and new path of each disk that moves; owned */
 };
 
 static bool is_from_node(const struct cli *c)
@@ -103,7 +103,7 @@ static const char *name_of(const struct plan *p)
     return p->in.name != NULL ? p->in.name : p->before.name;
 }
 
-/* The time in the name keeps a copy apart from the leftovers of an interrupted attempt. */
+/* Chooses a disk's new path. The timestamp in the name avoids the leftovers of an interrupted attempt. */
 static void plan_disk(const struct cli *c, struct plan *p, const struct domain_disk *k)
 {
     struct cli_text to =
@@ -154,7 +154,8 @@ static int plan_disks(struct cli *c, struct plan *p, const char *xml, size_t len
     return 0;
 }
 
-/* A leftover definition of one of the cluster's VMs may have another name, so all UUIDs are compared. */
+/* Refuses a VM whose UUID or name is already in the cluster. Compares all UUIDs, because a leftover
+ * libvirt definition of a cluster VM may have another name. */
 static int check_unknown(struct cli *c, const struct plan *p)
 {
     AUTO_JSON struct json_object *list = NULL;
@@ -181,7 +182,7 @@ static int check_unknown(struct cli *c, const struct plan *p)
     return rc;
 }
 
-/* Finds the usual reasons to refuse the VM before the copy, which may take hours. */
+/* Checks for the usual reasons to refuse the VM before starting the copy, which may take hours. */
 static int check_definition(struct cli *c, const struct plan *p)
 {
     struct domain_vm *d = calloc(1, sizeof *d);

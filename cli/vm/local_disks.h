@@ -7,7 +7,7 @@
 
 #include "cli.h"
 
-/* Whether the command line asks for this. */
+/* Whether the command line asks to move local disks. */
 bool local_disks_wanted(const struct cli *c);
 /*
  * *xml is the VM's domain XML, owned by the caller; it is replaced if disks have moved. Returns 0, or the

@@ -14,10 +14,10 @@
 #include "common/net_disk.h"
 
 #define ANSWER_MS  5000  /* for each file */
-#define PIECES_MAX 65536 /* a file in more pieces is taken as it is allocated */
-#define DEPTH_MAX  3     /* folders in folders: a TPM's state has one */
+#define PIECES_MAX 65536 /* with more extents, the allocated size is used */
+#define DEPTH_MAX  3     /* directory nesting; a TPM's state has one subdirectory */
 
-/* The data of a file between its holes. What was only allocated is none. */
+/* Returns the size of a file's data extents. Holes and merely preallocated space do not count. */
 static int64_t data_of(int fd, const struct stat *st)
 {
     int64_t allocated = (int64_t)st->st_blocks * 512, sum = 0;
@@ -85,11 +85,11 @@ static int64_t data_at(const char *path)
 {
     int64_t bytes = measure(AT_FDCWD, path, 0);
 
-    /* It may be active on another host, or at a server. */
+    /* A missing block device may be active on another host, and a network disk is on a server. */
     return bytes == MEASURE_ABSENT && disk_is_bare(path) ? MEASURE_UNKNOWN : bytes;
 }
 
-/* An empty mount point would report the host's own disk. */
+/* Requires a mounted file system, because an empty mount point would report the host's own disk. */
 static int64_t free_at(const char *path)
 {
     struct statvfs fs;
@@ -101,7 +101,7 @@ static int64_t free_at(const char *path)
                : MEASURE_UNKNOWN;
 }
 
-/* The child: one number after the other. */
+/* Runs in the child process: writes one result per path to `out`, then exits. */
 static void look(int64_t (*fn)(const char *path), const char *const *path, size_t n, int out)
 {
     for (size_t i = 0; i < n; i++) {
@@ -141,7 +141,7 @@ static void in_child(int64_t (*fn)(const char *path), const char *const *path, s
     (void)close(ends[0]);
     if (child > 0) {
         (void)kill(child, SIGKILL);
-        (void)waitpid(child, NULL, i == n ? 0 : WNOHANG); /* one that hangs is left to init */
+        (void)waitpid(child, NULL, i == n ? 0 : WNOHANG); /* do not wait for a child that hangs */
     }
 }
 

@@ -1,6 +1,6 @@
 /*
- * measure.h - how much data files have. A program of its own looks, for a file on a volume whose server is
- * away may hang whoever touches it.
+ * measure.h - measures the data in files, and free space. A child process does the work, because accessing
+ * a volume whose server is unreachable can hang.
  */
 #ifndef CLI_MEASURE_H
 #define CLI_MEASURE_H
@@ -8,13 +8,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define MEASURE_UNKNOWN (-1) /* it cannot be read here, or did not answer in time */
-#define MEASURE_ABSENT  (-2) /* there is no such file, or its volume is not mounted here */
+#define MEASURE_UNKNOWN (-1) /* unreadable on this host, or timed out */
+#define MEASURE_ABSENT  (-2) /* the file is missing, or its volume is not mounted here */
 
-/* Bytes of data in each of n files, without the holes of sparse ones: what a copy has to read and write. A
- * folder has those of the files in it, a block device all that it has room for. */
+/* Measures the bytes that a copy of each of the n files must read and write, which excludes the holes of
+ * sparse files. A directory counts as the sum of its files, and a block device with its full size. */
 void measure_files(const char *const *path, size_t n, int64_t *bytes);
-/* The free bytes of a volume now; MEASURE_UNKNOWN if it is not mounted on this host. */
+/* Returns a volume's free bytes, or MEASURE_UNKNOWN if it is not mounted on this host. */
 int64_t measure_free_space(const char *mount_point);
 
 #endif

@@ -15,12 +15,12 @@
 #include "request/wait.h"
 #include "common/units.h"
 
-#define FILES_MAX 128 /* of one VM; the cluster moves fewer */
+#define FILES_MAX 128 /* per VM; more than the cluster can move */
 
-/* ---- the answer is completed ---- */
+/* ---- adding local measurements to the plan ---- */
 
-/* A VM that has no firmware of its own has no folder for it. Where none of its files is there, their volume
- * is not mounted on this host, and nothing is known. */
+/* Removes files that do not exist, such as the firmware directory of a VM without UEFI or TPM. If all
+ * files are missing, their volume is not mounted on this host, so all are kept. */
 static void drop_absent(struct json_object *files, const int64_t *bytes)
 {
     size_t n = out_length(files);
@@ -36,7 +36,7 @@ static void drop_absent(struct json_object *files, const int64_t *bytes)
     }
 }
 
-/* Each file of each row gets its data_bytes; null: that is not known here. */
+/* Sets "data_bytes" for each file of each row, or null if this host cannot measure it. */
 static void add_data(struct json_object *plan)
 {
     for (size_t i = 0; i < out_length(plan); i++) {
@@ -71,7 +71,8 @@ static int64_t lesser(int64_t a, int64_t b)
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-/* What goes to one volume of a row's files, and the new space that it takes. False: not all is known. */
+/* Adds to *sum the data that a row copies to one volume, and to *space the additional space needed there.
+ * Returns false if a file's size is unknown. */
 static bool sum_of(struct json_object *row, const char *volume, int64_t *sum, int64_t *space)
 {
     struct json_object *files = out_get(row, "files");
@@ -91,7 +92,7 @@ static bool sum_of(struct json_object *row, const char *volume, int64_t *sum, in
     return known;
 }
 
-/* How much each volume needs, and in how many seconds that is copied there as fast as the last time. */
+/* Sets each target volume's required space, and the expected copy time at the last measured speed. */
 static void add_needs(struct json_object *plan, struct json_object *room)
 {
     for (size_t i = 0; i < out_length(room); i++) {
@@ -114,7 +115,8 @@ static void add_needs(struct json_object *plan, struct json_object *room)
     }
 }
 
-/* The cluster's figure is from a periodic check. False: this host cannot measure a newer one. */
+/* Measures the free space now, because the cluster's value is from a periodic check. Returns false if this
+ * host cannot measure it. */
 static bool refresh_free(struct json_object *volume)
 {
     char path[sizeof VOLUME_DIR + 64];
@@ -133,7 +135,7 @@ static bool is_short(struct json_object *volume)
     return out_int(volume, "needed_bytes") > out_int(volume, "free_bytes");
 }
 
-/* ---- for people ---- */
+/* ---- printing the plan ---- */
 
 static void print_files(struct json_object *plan)
 {
@@ -267,7 +269,8 @@ static struct json_object *with_options(struct json_object *args, struct json_ob
     return args;
 }
 
-/* What an operator has made: it is for him to remove. */
+/* Collects notes about files that need a mention: disks that the operator created and must remove, and
+ * kept files. */
 static void note_what_stays(struct json_object *plan, struct json_object *notes)
 {
     struct json_object *row = json_object_array_get_idx(plan, 0), *files = out_get(row, "files");
@@ -285,7 +288,7 @@ static void note_what_stays(struct json_object *plan, struct json_object *notes)
     }
 }
 
-/* A kept file that was reused has a new name. */
+/* Reports whether a kept file was reused. If so, it has been renamed, so its old path is gone. */
 static void print_reuse(struct json_object *file)
 {
     const char *name = out_text(file, "vm"), *kept = get_text(file, "kept_file");
@@ -371,8 +374,8 @@ static void print_left(struct cli *c)
     }
 }
 
-/* How much each volume needs for this VM, as far as that can be seen here: {VOLUME: "BYTES"}. What refuses
- * the plan refuses the move, too. */
+/* Returns {VOLUME: "BYTES"} for the volumes that this host finds too small for the VM, so that the cluster
+ * refuses the move. If planning fails, the move is refused for the same reason. */
 static struct json_object *needs_of(struct cli *c, const char *vm, struct json_object *options,
                                     struct json_object *notes)
 {
@@ -393,7 +396,8 @@ static struct json_object *needs_of(struct cli *c, const char *vm, struct json_o
     for (size_t i = 0; i < out_length(room); i++) {
         struct json_object *v = json_object_array_get_idx(room, i);
 
-        /* The cluster would refuse by its older figure. The agent checks the space again in any case. */
+        /* Report only a shortage just measured here, because the cluster compares with its older value.
+         * The agent checks the space again in any case. */
         if (refresh_free(v) && is_short(v)) {
             put_text(needs, out_text(v, "volume"), out_text(v, "needed_bytes"));
         }

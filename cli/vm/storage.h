@@ -1,18 +1,19 @@
-/* storage.h - disks that move: what is known before, and the command itself. */
+/* storage.h - storage migration with `vm migrate`: the plan (--dry-run), and the move itself. */
 #ifndef CLI_STORAGE_H
 #define CLI_STORAGE_H
 
 #include "cli.h"
 
-/* Both take the options of `vm migrate` over, as members of its request; the VMs are the line's arguments. */
+/* The next two functions take ownership of `options`, which has the members of the `vm migrate` request.
+ * The VMs are the command line's arguments. */
 
-/* Prints which files would go where, how much room they need, and how long it takes. RC_REFUSED when one
- * cannot move, or there is too little room; or the printed error's code. */
+/* Prints which files would move where, the space that they need, and the estimated time. Returns
+ * RC_REFUSED if a VM cannot move or space is short, otherwise 0 or the code of the printed error. */
 int storage_plan(struct cli *c, struct json_object *options);
-/* Moves them, and waits for the end. */
+/* Moves the disks, and waits until that has finished. */
 int storage_move(struct cli *c, struct json_object *options);
-/* A line for each old file that was to be deleted after a move, and is still there as far as this host sees.
- * vm: as `vm show` has it. becomes: what the line says of the file. */
+/* Prints a line for each old file that should have been deleted after a move, but still exists as far as
+ * this host can see. `vm` is from `vm show`. `becomes` is the text printed after the file's name. */
 void storage_print_left(struct json_object *vm, const char *becomes);
 
 #endif
