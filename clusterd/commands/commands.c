@@ -25,7 +25,8 @@ const struct command *command_find(const char *name)
     return found;
 }
 
-/* Lists the arguments, with those of a field table in place of its entry. The caller zeroes the list. */
+/* Lists the command's arguments, expanding each field table entry into its fields. The caller must zero
+ * the list. */
 static void list_args(const struct command *command, const struct command_arg *list[COMMAND_ARGS_MAX])
 {
     unsigned n = 0;

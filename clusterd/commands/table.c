@@ -1,9 +1,9 @@
-/* table.c - each command, described once. commands.h says what a row means, and how to add one. */
+/* table.c - the definition of every command. commands.h explains the rows, and how to add a command. */
 #include "commands/commands.h"
 
 #include "core/objects/field.h"
 
-/* An argument's members stand in one line, and its help in the next where it is long. */
+/* Formatted by hand: an argument's members go on one line, and a long help text on the next. */
 /* clang-format off */
 
 const struct command command_globals = {.arg = {
@@ -143,7 +143,7 @@ static const struct command node[] = {
              {.option = "at", .value = "TIME", .type = ARG_FUTURE, .key = "at_ms",
               .help = "start at this time, such as 22:00 or 'Sat 22:00', and return immediately"},
              {.option = "dry-run", .help = "only show where each VM would go"},
-             /* from --live, --quick and --until-boot: */
+             /* set by --live, --quick and --until-boot: */
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
              {.key = "until", .type = ARG_WORD, .choices = "boot"}}},
     {.name = "node resume",
@@ -228,7 +228,7 @@ static const struct command vm[] = {
              {.option = "domain", .key = "xml", .secret = true,
               .help = "print only the domain XML; with --json or --xml, add the domain XML to the normal "
                       "output"},
-             {.key = "brief", .type = ARG_FLAG}}}, /* without "why", which takes a round of decisions */
+             {.key = "brief", .type = ARG_FLAG}}}, /* omit "why", which is expensive to compute */
     {.name = "vm add",
      .summary = "put a VM under cluster control, from a domain XML file or from libvirt",
      .details = "FILE is a libvirt domain XML, as printed by `virsh dumpxml --inactive VM` or `virt-install "
@@ -274,12 +274,12 @@ static const struct command vm[] = {
               .help = "allow cache modes that use the host's page cache; the VM cannot be live-migrated, and "
                       "a host crash loses writes that the guest has not flushed"},
              {.option = "start", .key = "start", .help = "start the VM after adding it"},
-             {.key = "from_uri", .type = ARG_TEXT}, /* from --from */
-             {.key = "shared", .type = ARG_PAIRS}, /* images that the host at from_uri has on a volume */
-             {.key = "saved", .type = ARG_NUMBER}, /* its memory has come along from another site */
-             {.key = "images", .type = ARG_TEXT}, /* overlays that the operator has confirmed */
-             {.key = "install", .type = ARG_FLAG}, /* from a file of virt-install's that has both documents */
-             /* from --priority and --host-cache: */
+             {.key = "from_uri", .type = ARG_TEXT}, /* set by --from */
+             {.key = "shared", .type = ARG_PAIRS}, /* source images that are already on a volume */
+             {.key = "saved", .type = ARG_NUMBER}, /* saved memory received from another site */
+             {.key = "images", .type = ARG_TEXT}, /* overlays that the operator confirmed */
+             {.key = "install", .type = ARG_FLAG}, /* the XML has both of virt-install's documents */
+             /* set by --priority and --host-cache: */
              {.key = "set", .type = ARG_SETTINGS}}},
     {.name = "vm remove",
      .summary = "remove a stopped VM from the cluster",
@@ -307,7 +307,7 @@ static const struct command vm[] = {
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
              {.option = "file", .value = "FILE", .type = ARG_FILE, .key = "xml", .needed = IN_REQUEST,
               .help = "read the new domain XML from FILE instead of opening an editor ('-': standard input)"},
-             /* hash of the definition that it was made from: another one meanwhile is not lost */
+             /* hash of the definition that was edited, to detect a concurrent change */
              {.key = "was", .type = ARG_TEXT, .needed = IN_REQUEST}}},
     {.name = "vm console",
      .summary = "open a VM's serial console from any node",
@@ -322,7 +322,7 @@ static const struct command vm[] = {
                 "is the backing file of a newer image or of another VM's disk.",
      .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
              {.option = "all", .help = "start all stopped VMs"},
-             {.key = "confirm_images", .type = ARG_FLAG}, /* the answer to that question */
+             {.key = "confirm_images", .type = ARG_FLAG}, /* the operator confirmed the disks */
              {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
               .help = "start on this node (default: chosen by the cluster)"},
              {.option = "use-spare", .key = "use_spare",
@@ -411,9 +411,9 @@ static const struct command vm[] = {
              {.option = "dry-run",
               .help = "only show the plan; when moving disks, also show the required space and the estimated "
                       "time"},
-             /* from --live and --quick: */
+             /* set by --live and --quick: */
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
-             /* how much each volume needs for the disks that go there, so that it is refused in time */
+             /* the space needed on each target volume, so that the move can be refused early */
              {.key = "bytes", .type = ARG_PAIRS},
              {.key = "check", .type = ARG_FLAG}}}, /* --dry-run with --to-host */
     {.name = "vm backup",
@@ -701,7 +701,7 @@ static const struct command site[] = {
                 "--moves. See docs/replicas.md.",
      .arg = {{.word = "NAME", .type = ARG_NAME, .key = "site", .needed = ALWAYS},
              {.fields = &site_type},
-             /* from what this host makes of its own; or from a configuration: */
+             /* the hash of the key generated on this host, or the peer's CA from a configuration file: */
              {.key = "hash", .type = ARG_TEXT},
              {.key = "peer", .type = ARG_TEXT}}},
     {.name = "site add",
@@ -713,7 +713,7 @@ static const struct command site[] = {
              {.fields = &site_type},
              {.option = "key", .value = "KEY", .type = ARG_TEXT,
               .help = "the key printed by 'site accept' on the other cluster"},
-             /* from --key: */
+             /* set by --key: */
              {.key = "peer", .type = ARG_TEXT},
              {.key = "secret", .type = ARG_TEXT}}},
     {.name = "site remove",
@@ -750,7 +750,7 @@ static const struct command replica[] = {
              {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, .key = "address",
               .help = "the guest's IP address at the replica site (default: unchanged); see `clusterctl "
                       "replica set --help`"},
-             {.key = "hours", .type = ARG_TEXT},      /* from --limit */
+             {.key = "hours", .type = ARG_TEXT},      /* set by --limit */
              {.option = "disks", .value = "TARGET,…", .type = ARG_TEXT, .many = true, .key = "disks",
               .help = "replicate only these disks, such as vda,vdb (default: all writable disks)"}}},
     {.name = "replica set",
@@ -769,7 +769,7 @@ static const struct command replica[] = {
               .help = "the guest's IP address at the replica site, such as "
                       "10.2.0.15/24,gateway=10.2.0.1,dns=10.2.0.53; use 'none' to let the guest keep its "
                       "usual address"},
-             {.key = "hours", .type = ARG_TEXT}}}, /* from --limit */
+             {.key = "hours", .type = ARG_TEXT}}}, /* set by --limit */
     {.name = "replica sync",
      .summary = "update a replica now",
      .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
@@ -974,7 +974,7 @@ static const struct command update[] = {
               .help = "do not start a host that would not be finished by this time, such as 04:00"},
              {.option = "dry-run", .help = "only show the plan; the next update installs the listed packages"},
              {.key = "until_ms", .type = ARG_NUMBER},
-             /* from the plan: */
+             /* taken from the plan: */
              {.key = "nodes", .type = ARG_NODES},
              {.key = "vms", .type = ARG_VMS},
              {.key = "list", .type = ARG_NUMBER},
@@ -1154,7 +1154,7 @@ const struct command_group command_groups[] = {
     {.topic = "Nodes, fencing and quorum", .name = "node", .summary = "cluster nodes", .commands = node},
     {.commands = update},
     {.name = "fence", .summary = "fence devices", .commands = fence},
-    /* It must precede the command `quorum`, which would take `force` for an argument. */
+    /* This group must precede the command `quorum`, which would otherwise treat `force` as its argument. */
     {.name = "quorum", .summary = "forced quorum and the disk witness", .commands = quorum_group},
     {.commands = quorum},
     {.commands = arm},
@@ -1176,25 +1176,25 @@ const struct command_group command_groups[] = {
 
 const struct command command_requests[] = {
     {.name = "status news", .look = true,
-     .arg = {{.key = "after", .type = ARG_TEXT}}}, /* service/view_news.c */
+     .arg = {{.key = "after", .type = ARG_TEXT}}}, /* see service/view_news.c */
     {.name = "node host",
      .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST},
              {.key = "action", .type = ARG_WORD, .choices = "inspect|probe|packages", .needed = IN_REQUEST},
-             {.key = "request", .type = ARG_FILE, .needed = IN_REQUEST}}}, /* agents/host/host.h */
-    {.name = "quorum life"}, /* `life` of agents/host/host.h */
+             {.key = "request", .type = ARG_FILE, .needed = IN_REQUEST}}}, /* see agents/host/host.h */
+    {.name = "quorum life"}, /* runs the action `life` (agents/host/host.h) */
     {.name = "node libvirt", .arg = {{.key = "node", .type = ARG_NODE}}},
     {.name = "vm images",
-     .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* cli/vm/disk_images.h */
-             {.key = "own", .type = ARG_FLAG}}}, /* without the other VMs' disks */
+     .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST}, /* see cli/vm/disk_images.h */
+             {.key = "own", .type = ARG_FLAG}}}, /* omit the other VMs' disks */
     {.name = "balance plan", .look = true},
     {.name = "update plan",
      .arg = {{.key = "nodes", .type = ARG_NODES},
-             {.key = "idle", .type = ARG_NODES}, /* they have nothing to install */
+             {.key = "idle", .type = ARG_NODES}, /* nodes with nothing to install */
              {.key = "settle_ms", .type = ARG_DURATION},
              {.key = "blocked", .type = ARG_WORD, .choices = "wait|quick|shutdown"}}},
     {.name = "explain where", .look = true, .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}}},
     {.name = "explain loss", .look = true, .arg = {{.key = "node", .type = ARG_NODE, .needed = IN_REQUEST}}},
-    {.name = "state copy"}, /* service/trial.h */
+    {.name = "state copy"}, /* see service/trial.h */
     {.name = "node drain plan", .look = true,
      .arg = {{.key = "nodes", .type = ARG_NODES, .needed = IN_REQUEST},
              {.key = "by_ms", .type = ARG_DURATION},
@@ -1208,7 +1208,7 @@ const struct command command_requests[] = {
              {.key = "keep"},
              {.key = "limit", .type = ARG_RATE},
              {.key = "mode", .type = ARG_WORD, .choices = "live|quick"}}},
-    /* By the program that keeps the replicas: agents/replica/protocol/work.h. */
+    /* Requests of the replication service (agents/replica/protocol/work.h). */
     {.name = "replica work"},
     {.name = "replica scratch", .arg = {{.key = "vm", .type = ARG_VM, .needed = IN_REQUEST}}},
     {.name = "replica live", .arg = {{.key = "vm", .type = ARG_VM}}},
@@ -1226,7 +1226,7 @@ const struct command command_requests[] = {
      .arg = {{.key = "uuid", .type = ARG_TEXT, .needed = IN_REQUEST},
              {.key = "site", .type = ARG_SITE, .needed = IN_REQUEST},
              {.key = "wish", .type = ARG_NUMBER, .needed = IN_REQUEST},
-             {.key = "memory", .type = ARG_FLAG}, /* it goes along */
+             {.key = "memory", .type = ARG_FLAG}, /* also transfer the VM's memory */
              {.key = "precopy", .type = ARG_FLAG}}},
     {.name = "site report",
      .arg = {{.key = "site", .type = ARG_SITE, .needed = IN_REQUEST},
