@@ -1,5 +1,5 @@
 /*
- * placeholder_file.h - empty files that stand in for disk images below the mount point of an exclusive
+ * placeholder_file.h - empty files that stand in for disk images under the mount point of an exclusive
  * volume, while another node has the volume mounted (D13).
  *
  * Placeholders and their directories have the sticky bit, which means nothing else for a file on Linux.

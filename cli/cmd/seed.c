@@ -12,7 +12,7 @@
 
 #define SEED_MS 172800000 /* two days, for copying large disks from slow media */
 
-/* Finds the directory of the only replica with the given name. Returns 0 and sets *folder (owned by the
+/* Finds the directory of the only replica with the given name. Returns 0 and sets `*folder` (owned by the
  * caller), or returns the code of the printed error. */
 static int find_folder(struct cli *c, struct json_object **folder)
 {
