@@ -1,4 +1,4 @@
-/* actions.js - what can be done, and where the page offers it. Each is a command of clusterctl. */
+/* actions.js - the actions that the page offers, and their buttons. Each action runs a clusterctl command. */
 import {element} from "./dom.js";
 import {named, perform} from "./perform.js";
 import {live} from "./state.js";
@@ -8,7 +8,7 @@ const rights = cockpit.permission({admin: true});
 /** @param {Vm} vm */
 const isDown = (vm) => ["stopped", "saved", "failed"].includes(vm.state);
 
-/** @param {string} first what leaves it to the cluster */
+/** @param {string} first the label of the option that lets the cluster choose */
 const activeNodes = (first) => [
     {value: "", label: first},
     ...[...live.nodes.values()].filter((n) => n.state === "online" && n.mode === "active")
@@ -174,7 +174,7 @@ const kinds = {
 /** @typedef {"cluster"|"node"|"vm"|"operation"} Kind */
 
 /**
- * Those of which the action makes sense now.
+ * Returns the names of the objects that the action currently applies to.
  * @param {Kind} kind
  * @param {string[]} names
  * @param {Action} action
@@ -188,10 +188,10 @@ function able(kind, names, action) {
 }
 
 /**
- * The actions on one thing, or on several of a kind, as one element to put beside it; null where there are none, and
- * for a user who may only look.
+ * Returns a group of buttons for the actions on one or more objects of a kind. Returns null if no action applies, or
+ * if the user has read-only access.
  * @param {Kind} kind
- * @param {string[]} names of operations: ids
+ * @param {string[]} names the objects' names, or IDs for operations
  * @returns {HTMLElement|null}
  */
 export function actions(kind, ...names) {
@@ -208,7 +208,7 @@ export function actions(kind, ...names) {
 }
 
 /**
- * The same for the page of one thing: what stays keeps the focus.
+ * Like actions(), for an object's own page. The buttons are redrawn only if they change, so that they keep the focus.
  * @param {Kind} kind
  * @param {string} name
  * @returns {{element: HTMLElement, update: () => void}}
@@ -229,7 +229,7 @@ export function toolbar(kind, name) {
 }
 
 /**
- * Tells when the user's rights are known, or others.
+ * Calls `each` when the user's permissions become known or change.
  * @param {() => void} each
  */
 export function onRights(each) {

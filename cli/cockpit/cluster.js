@@ -1,4 +1,4 @@
-/* cluster.js - the page's frame: which view is shown, and whether its picture is live. */
+/* cluster.js - the page's entry point: the header, navigation between views, and forwarding of state changes. */
 import {actions, onRights} from "./actions.js";
 import {element} from "./dom.js";
 import {notice} from "./notice.js";
@@ -18,13 +18,13 @@ const name = element("h1", {}, "Cluster");
 const tabs = views.filter((v) => v.listed).map((v) => element("a", {href: place(v.path)}, v.title));
 const wrong = element("span", {class: "wrong"});
 const tools = element("div", {class: "tools"});
-/** @type {Map<string, number>} how far each place was scrolled when it was left */
+/** @type {Map<string, number>} the last scroll position of each location */
 const scrolled = new Map();
 /** @type {Shown|null} */
 let shown = null;
 let here = "";
 
-/** The view of the place that the address names. One that has not changed stays, with what the user did there. */
+/** Shows the view that the URL names. If the location is unchanged, keeps the current view and the user's input. */
 function navigate() {
     const path = cockpit.location.path, [first = "", ...rest] = path;
     const view = views.find((v) => v.path === first) || overview;
@@ -41,11 +41,11 @@ function navigate() {
     document.title = [...rest, view.title, live.cluster.name].join(" - ");
     scrollTo(0, scrolled.get(here) || 0);
     if (document.activeElement === document.body) {
-        page.focus({preventScroll: true}); // what had the focus is gone
+        page.focus({preventScroll: true}); // the focused element was removed
     }
 }
 
-/** What can be done with the cluster as a whole; what stays keeps the focus. */
+/** Draws the cluster-wide actions, but only if they have changed, so that the buttons keep the focus. */
 function offer() {
     const now = live.cluster && actions("cluster", live.cluster.name);
 
@@ -64,7 +64,7 @@ function update(change) {
         name.replaceChildren(element("bdi", {}, live.cluster.name));
         offer();
     }
-    if (change.problems) { // to be seen from the other views, too
+    if (change.problems) { // show the count in the tab, so that it is visible in every view
         wrong.replaceChildren(...live.problems.length ? [` ${live.problems.length}`,
             element("span", {class: "aloud"}, " problems")] : []);
     }
@@ -80,5 +80,5 @@ document.getElementById("header")?.append(name, element("nav", {"aria-label": "C
 watch(update);
 cockpit.addEventListener("locationchanged", navigate);
 onRights(offer);
-onRights(() => live.error && connect()); // what was refused may be allowed now
+onRights(() => live.error && connect()); // retry, because access may be allowed now
 connect();

@@ -1,20 +1,20 @@
-/* clusterctl.js - the page's only way to the cluster: clusterctl, with the rights that the user has in Cockpit. */
+/* clusterctl.js - runs clusterctl with the Cockpit user's permissions. The page has no other access to the cluster. */
 
-/** What clusterctl refuses, or cannot do: its own words. */
+/** An error that clusterctl reported. */
 export class Refusal extends Error {
     /** @param {{code?: string, message?: string, hint?: string|null, question?: string}} error */
     constructor(error) {
         super(error.message || "clusterctl exited without a response");
         this.code = error.code || "failed";
         this.hint = error.hint || null;
-        /** What has to be confirmed first, by --yes. */
+        /** The question that the user must confirm; the command is then repeated with --yes. */
         this.question = error.question || null;
     }
 }
 
 /**
- * @param {any} exception as Cockpit has it
- * @param {string} printed what clusterctl has printed until then
+ * @param {any} exception from cockpit.spawn()
+ * @param {string} printed clusterctl's output before it failed
  */
 function refusal(exception, printed) {
     try {
@@ -30,7 +30,7 @@ function spawn(words) {
 }
 
 /**
- * What was printed although the status says that not all went well, such as a plan with VMs that cannot move.
+ * Returns the document that a failed command printed, such as a plan with blocked VMs, or null if it is only an error.
  * @param {string} printed
  */
 function partly(printed) {
@@ -44,7 +44,7 @@ function partly(printed) {
 }
 
 /**
- * The document that `clusterctl --json WORDS…` prints. Fails with a Refusal where that is nothing but an error.
+ * Runs `clusterctl --json WORDS…` and returns its document. Rejects with a Refusal if the output is only an error.
  * @param {string[]} words
  * @returns {Promise<any>}
  */
@@ -61,7 +61,7 @@ export function call(...words) {
 }
 
 /**
- * Each line that `clusterctl --json WORDS…` prints, as it comes, until it ends or is told to.
+ * Runs `clusterctl --json WORDS…`, and calls `each` with every parsed line until the command exits or is stopped.
  * @param {string[]} words
  * @param {(value: any) => void} each
  * @param {(error: Refusal|null) => void} ended not called after stop()
@@ -73,7 +73,7 @@ export function follow(words, each, ended) {
 
     process.stream((text) => {
         if (!text.includes("\n")) {
-            rest += text; // a large document comes in many pieces
+            rest += text; // a large document arrives in many chunks
             return;
         }
         const lines = (rest + text).split("\n");
@@ -81,7 +81,7 @@ export function follow(words, each, ended) {
         rest = lines.pop() || "";
         for (const line of lines) {
             if (error || line === "{") {
-                error += line; // it is printed over several lines
+                error += line; // an error document spans several lines
             } else if (line !== "" && !stopped) {
                 each(JSON.parse(line));
             }
@@ -97,7 +97,7 @@ export function follow(words, each, ended) {
 }
 
 /**
- * All that `clusterctl --json WORDS…` prints where that is one object a line.
+ * Runs `clusterctl --json WORDS…` for a command that prints one object per line, and returns all the objects.
  * @param {string[]} words
  * @returns {Promise<any[]>}
  */

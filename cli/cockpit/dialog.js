@@ -1,10 +1,10 @@
-/* dialog.js - questions in front of the page. The browser keeps the focus inside, and Escape closes. */
+/* dialog.js - modal dialogs. The browser keeps the focus inside a dialog, and Escape closes it. */
 import {element} from "./dom.js";
 
 let opened = 0;
 
 /**
- * Where the focus goes afterwards: where it was, to what the page has drawn in its place, or to the menu it was in.
+ * After a dialog closes, returns the focus to the previous element, or else to its redrawn replacement or its menu.
  * @param {Element|null} was
  * @param {Element|null|undefined} menu
  */
@@ -21,7 +21,7 @@ function giveBack(was, menu) {
 /**
  * @param {string} title
  * @param {() => void} closed
- * @returns {{body: HTMLElement, foot: HTMLElement, close: () => void}} to be filled: what it says, and its buttons
+ * @returns {{body: HTMLElement, foot: HTMLElement, close: () => void}} the caller fills in the content and the buttons
  */
 export function dialog(title, closed) {
     const was = document.activeElement, menu = was?.closest("details")?.querySelector("summary");
@@ -41,7 +41,7 @@ export function dialog(title, closed) {
 }
 
 /**
- * What clusterctl says of a failure.
+ * Renders an error from clusterctl, with its hint.
  * @param {{message: string, hint?: string|null}} error
  */
 export function trouble(error) {

@@ -1,4 +1,4 @@
-/* dom.js - makes elements. What is given as text stays text: there is no way to HTML here. */
+/* dom.js - creates DOM elements. Strings are always inserted as text, and are never parsed as HTML. */
 
 /** @typedef {{[name: string]: string|number|boolean|null|undefined|((event: any) => void)}} Attributes */
 /** @template T @typedef {{element: Element, set?: (item: T) => void, item?: T}} Row */
@@ -15,7 +15,7 @@ function fill(e, attributes, children) {
         if (typeof value === "function") {
             /** @type {any} */ (e)[name] = value;
         } else if (name === "style") {
-            /** @type {any} */ (e).style.cssText = value; // Cockpit forbids the attribute itself
+            /** @type {any} */ (e).style.cssText = value; // Cockpit's security policy forbids the attribute
         } else if (value !== false && value !== null && value !== undefined) {
             e.setAttribute(name, value === true ? "" : String(value));
         }
@@ -44,7 +44,7 @@ export function element(tag, attributes = {}, ...children) {
 }
 
 /**
- * The same for a picture: svg("rect", {x: 1, y: 2, width: 3, height: 4})
+ * Like element(), for SVG: svg("rect", {x: 1, y: 2, width: 3, height: 4})
  * @template {keyof SVGElementTagNameMap} T
  * @param {T} tag
  * @param {Attributes} [attributes]
@@ -56,7 +56,7 @@ export function svg(tag, attributes = {}, ...children) {
 }
 
 /**
- * Keeps the children of an element in step with a list. What stays is not touched, so focus and scrolling stay, too:
+ * Keeps an element's children in sync with a list. Unchanged rows are not touched, which preserves focus and scrolling:
  *
  *     const draw = children(ul, () => {
  *         const li = element("li");
@@ -65,9 +65,9 @@ export function svg(tag, attributes = {}, ...children) {
  *     draw(live.vms);
  *
  * @template T
- * @param {Element} parent all of its children are from here
- * @param {(item: T, key: string) => Row<T>} make `set` is called with each item that is another object than before
- * @returns {(items: Iterable<[string, T]>, again?: Set<string>) => void} each key once; again: what to `set` anyway
+ * @param {Element} parent must have no other children
+ * @param {(item: T, key: string) => Row<T>} make creates a row; its `set` is called whenever the item is a new object
+ * @returns {(items: Iterable<[string, T]>, again?: Set<string>) => void} keys must be unique; `again` forces a `set`
  */
 export function children(parent, make) {
     /** @type {Map<string, Row<T>>} */

@@ -25,7 +25,7 @@ const FIGURES = [
  * and the page reports a lost daemon elsewhere.
  * @param {string[]} words
  * @param {(document: any) => void} show
- * @returns {() => void} stops it
+ * @returns {() => void} stops the polling
  */
 export function watchLoad(words, show) {
     let open = true;
@@ -44,9 +44,9 @@ export function watchLoad(words, show) {
 }
 
 /**
- * One bar for each half hour that has samples.
+ * Draws a chart with one bar for each half hour that has samples.
  * @param {typeof FIGURES[number]} figure
- * @param {(Load & {time: string})[]} history the oldest first
+ * @param {(Load & {time: string})[]} history oldest first
  */
 function chart({key, title, text}, history) {
     const values = history.map((step) => step[key] || 0), peak = Math.max(...values);

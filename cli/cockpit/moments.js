@@ -1,4 +1,4 @@
-/* moments.js - times as clusterctl prints them: the hour of today, with the day before that; and how long it took. */
+/* moments.js - formats times and durations as clusterctl does, and limits how often a function runs. */
 
 /** @param {number} n */
 const two = (n) => String(n).padStart(2, "0");
@@ -22,7 +22,7 @@ export function seconds(ms) {
 }
 
 /**
- * The function, run at once, but then at most once in `ms`, however often it is asked for.
+ * Returns a throttled `run`: the first call runs immediately, and later calls run at most once every `ms`.
  * @param {() => void} run
  * @param {number} [ms]
  */

@@ -1,4 +1,4 @@
-/* notice.js - what stands above each view while the page cannot show the cluster as it is, with what to do. */
+/* notice.js - the banner that explains why the page cannot show the cluster's current state, and what to do. */
 import {element} from "./dom.js";
 import {when} from "./moments.js";
 import {live} from "./state.js";
@@ -7,7 +7,7 @@ const place = /** @type {HTMLElement} */ (document.getElementById("notice"));
 
 const NO_RIGHTS = "Turn on administrative access at the top of this window. " +
     "For read-only access, ask an administrator to add you to the group 'clusterd'.";
-/** What clusterctl cannot know: what the page's user can do about it in Cockpit. */
+/** Cockpit-specific advice for each error code, which clusterctl's own hints cannot give. */
 const REMEDIES = {
     "access-denied": NO_RIGHTS,
     denied: NO_RIGHTS,

@@ -1,9 +1,9 @@
-/* parts.js - what more than one view shows: links, states, amounts. */
+/* parts.js - small components that several views share: links, menus, states and sizes. */
 import {actions} from "./actions.js";
 import {element} from "./dom.js";
 
 /**
- * Where a view is: place("vm", "web1") is "#/vm/web1". Names may have any letters.
+ * Returns a view's URL: place("vm", "web1") is "#/vm/web1". Names may contain any characters.
  * @param {string[]} path
  */
 export function place(...path) {
@@ -11,7 +11,7 @@ export function place(...path) {
 }
 
 /**
- * link("vm", vm.name): the name as a link to its page. Names of users may be of any length and direction.
+ * Returns a link to a VM's or node's page. Users choose the names, so they may have any length and text direction.
  * @param {"vm"|"node"} kind
  * @param {string} name
  */
@@ -20,12 +20,12 @@ export function link(kind, name) {
 }
 
 /**
- * The actions on one thing, behind a button.
+ * Returns a drop-down menu with the actions for one object.
  * @param {"node"|"vm"} kind
  * @param {string} name
  */
 export function menu(kind, name) {
-    const list = element("div", {class: "list", tabindex: -1}); // Safari's buttons take no focus themselves
+    const list = element("div", {class: "list", tabindex: -1}); // Safari does not focus buttons on a click
     const details = element("details", {class: "menu", ontoggle: () => {
         list.replaceChildren((details.open && actions(kind, name)) || "");
     }, onkeydown: (event) => {
@@ -35,13 +35,13 @@ export function menu(kind, name) {
         }
     }}, element("summary", {"aria-label": `Actions for ${name}`, title: "Actions"}, "⋮"), list);
 
-    details.addEventListener("focusout", (event) => { // there is no property onfocusout
+    details.addEventListener("focusout", (event) => { // elements have no onfocusout property
         details.open = details.contains(/** @type {Node|null} */ (event.relatedTarget)) && details.open;
     });
     return details;
 }
 
-/** What a state asks of the operator. */
+/** The severity of each state, used as its CSS class. */
 const WEIGHT = {
     online: "good", running: "good", active: "good", done: "good", ready: "good", up: "good",
     offline: "bad", unclean: "bad", fencing: "bad", failed: "bad", unknown: "bad", failing: "bad", "timed-out": "bad",
@@ -51,7 +51,7 @@ const WEIGHT = {
 };
 
 /**
- * A state as a sign and clusterctl's own word: told apart by shape and text, not by colour alone.
+ * Renders a state as an icon and clusterctl's name for it, so that states differ in more than their colour.
  * @param {string} word
  */
 export function state(word) {

@@ -1,4 +1,4 @@
-/* perform.js - the dialog of an action: what would happen, what clusterctl asks first, how it goes on, how it ended. */
+/* perform.js - the dialog for an action: a preview, clusterctl's confirmation questions, progress and the result. */
 import {call} from "./clusterctl.js";
 import {dialog, trouble} from "./dialog.js";
 import {element} from "./dom.js";
@@ -8,7 +8,7 @@ import {live} from "./state.js";
 
 const ROWS_MAX = 200;
 
-/** @param {string} word as one would type it in a shell */
+/** @param {string} word is returned quoted for a shell */
 const quoted = (word) => (/^[\w.,:=/@%+-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`);
 
 /** @param {string[]} words */
@@ -21,7 +21,7 @@ function typed(words) {
 /**
  * @param {string[]} heads
  * @param {HTMLTableRowElement[]} rows
- * @param {number} [all] so many there are, where not all are drawn
+ * @param {number} [all] the total number of rows, if `rows` has only the first ones
  */
 function table(heads, rows, all = rows.length) {
     const label = {role: "group", "aria-label": "Affected VMs"};
@@ -55,7 +55,7 @@ function planned(plan) {
 }
 
 /**
- * What it is about, where clusterctl has no dry run.
+ * Lists the affected VMs, for an action that has no dry run.
  * @param {string[]} names of VMs
  */
 function concerned(names) {
@@ -99,7 +99,7 @@ function input(field, choice, changed) {
 /**
  * Runs the commands one after the other.
  * @param {string[][]} commands
- * @param {boolean} agreed the user has seen what clusterctl asks
+ * @param {boolean} agreed the user has confirmed clusterctl's questions
  */
 async function run(commands, agreed) {
     /** @type {Answer} */
@@ -127,7 +127,7 @@ async function run(commands, agreed) {
 }
 
 /**
- * "web1", or "3 VMs"
+ * Describes a selection, such as "web1" or "3 VMs".
  * @param {string} kind
  * @param {string[]} names
  */
@@ -159,7 +159,7 @@ export function perform(action, kind, names) {
         command.textContent = action.words(names, choice).map(typed).join("\n");
         if (action.places && names.length === 1) {
             call("explain", kind, "--", names[0]).then(({text}) => {
-                preview.replaceChildren(element("pre", {}, text)); // which nodes can take it, and why others cannot
+                preview.replaceChildren(element("pre", {}, text)); // which nodes can run the VM, and why not
             }, () => {});
         }
         if (!action.dry) {
@@ -190,9 +190,9 @@ export function perform(action, kind, names) {
     }
 
     /**
-     * In the same words as on a terminal.
+     * Shows clusterctl's confirmation questions, worded as on a terminal.
      * @param {string[]} questions
-     * @param {string[][]} asked their commands
+     * @param {string[][]} asked the commands that need the confirmation
      */
     function ask(questions, asked) {
         const yes = element("button", {type: "button", class: "danger", onclick: () => begin(true, asked)}, "Continue");

@@ -1,16 +1,16 @@
-/* picture.js - the nodes as rows of one scale: the frame is a node's memory, the blocks in it are its VMs. So what is
-   uneven shows, with three nodes and with sixty-four. All blocks of a kind are one path: thousands are quick. */
+/* picture.js - draws each node's memory as a frame, with one block per VM. All nodes share one scale, so that an
+   imbalance is visible with 3 nodes or 64. The blocks of a kind form one SVG path, so thousands of VMs draw quickly. */
 import {children, element, svg} from "./dom.js";
 import {link, memory, menu, state} from "./parts.js";
 import {live} from "./state.js";
 
-const ROOMY = 12; /* nodes; more get a line each */
-const LABEL = 1 / 24; /* of the widest frame: narrower blocks have no room for a name */
-const EDGE = 1 / 48; /* and these none for a line between them */
+const ROOMY = 12; /* with more nodes, each gets a single compact line */
+const LABEL = 1 / 24; /* a block narrower than this fraction of the widest frame gets no name */
+const EDGE = 1 / 48; /* a block narrower than this gets no separator line */
 
 const kinds = /** @type {const} */ (["here", "busy", "lost", "coming"]);
 
-/** @typedef {{vm: Vm, from: number, to: number, kind: typeof kinds[number]}} Block from, to: MiB */
+/** @typedef {{vm: Vm, from: number, to: number, kind: typeof kinds[number]}} Block from and to are in MiB */
 
 /** @param {Vm} vm */
 const home = (vm) => vm.node || (vm.state === "unknown" ? vm.owner : null);
@@ -20,11 +20,11 @@ function kind({state: s}) {
     return s === "running" ? "here" : s === "unknown" || s === "paused" || s === "failed" ? "lost" : "busy";
 }
 
-/** What is on which node, and what comes: kept, so that a change costs no more than the nodes that it is about. */
+/** Indexes the VMs and incoming operations by node, so that a change redraws only the affected nodes. */
 function places() {
-    /** @type {Map<string, string>} by VM, and by operation */
+    /** @type {Map<string, string>} the node of each VM and operation */
     const at = new Map();
-    /** @type {Map<string, Set<string>>} by node, the same */
+    /** @type {Map<string, Set<string>>} the VMs and operations of each node */
     const on = new Map();
 
     /** @param {string} key @param {string|null} node @param {Set<string>} touched */
@@ -44,7 +44,10 @@ function places() {
     }
 
     return {
-        /** @param {Change} change the nodes to draw anew */
+        /**
+         * Returns the nodes to redraw.
+         * @param {Change} change
+         */
         update(change) {
             /** @type {Set<string>} */
             const touched = new Set(change.nodes);
@@ -63,7 +66,7 @@ function places() {
             }
             return touched;
         },
-        /** @param {string} node @returns {Block[]} the largest first, what comes last */
+        /** @param {string} node @returns {Block[]} sorted by kind (incoming last), then largest first */
         blocks(node) {
             /** @type {{vm: Vm, kind: Block["kind"]}[]} */
             const all = [];
@@ -90,15 +93,15 @@ function path(blocks, which) {
 }
 
 /**
- * The lines between blocks that have no outline of their own.
+ * Returns the SVG path of the separators between running VMs' blocks, which have no outline of their own.
  * @param {Block[]} blocks
- * @param {number} narrow MiB
+ * @param {number} narrow blocks up to this size in MiB get no separator
  */
 function edges(blocks, narrow) {
     return blocks.filter((b) => b.kind === "here" && b.to - b.from > narrow).map((b) => `M${b.to} 0V1`).join("");
 }
 
-/** The memory of one node. */
+/** Creates the frame that shows one node's memory. */
 function frame() {
     const paths = kinds.map((k) => svg("path", {class: k}));
     const lines = svg("path", {class: "edge"});
@@ -172,7 +175,7 @@ function row(name) {
             this.element.className = normal ? "" : `not ${n.state} ${n.mode}`;
             head.replaceChildren(link("node", name), n.state !== "online" || n.mode === "active" ? state(n.state) : "",
                 n.mode !== "active" ? state(n.mode) : "");
-            if (n.power === "asleep" || n.power === "waking") { // it is offline, but that is no failure
+            if (n.power === "asleep" || n.power === "waking") { // offline, but not because of a failure
                 head.replaceChildren(link("node", name), state(n.power));
             }
             box.draw(blocks, n.memory_mib, widest.memory);
@@ -187,8 +190,8 @@ function row(name) {
 }
 
 /**
- * @param {(node: ClusterNode) => boolean} [chosen] all
- * @returns {{element: HTMLElement, update: (change: Change) => void}} update at first with everything
+ * @param {(node: ClusterNode) => boolean} [chosen] selects the nodes; the default is all
+ * @returns {{element: HTMLElement, update: (change: Change) => void}} first call update() with everything()
  */
 export function picture(chosen = () => true) {
     const list = element("ul", {class: "nodes"});

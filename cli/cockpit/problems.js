@@ -1,12 +1,12 @@
-/* problems.js - what is wrong, in clusterctl's words, with its hint. */
+/* problems.js - lists the cluster's problems and their hints, as clusterctl words them. */
 import {children, element} from "./dom.js";
 import {link} from "./parts.js";
 import {live} from "./state.js";
 
-const FIRST = 6; /* the others are there when asked for */
+const FIRST = 6; /* problems shown until the user expands the list */
 
 /**
- * The text, in which the name of what it is about leads there.
+ * Returns the problem's text, with the affected node's or VM's name as a link.
  * @param {Problem} p
  */
 function said({text, about}) {
@@ -30,7 +30,7 @@ function row() {
 }
 
 /**
- * @param {(problem: Problem) => boolean} [chosen] all
+ * @param {(problem: Problem) => boolean} [chosen] selects the problems; the default is all
  * @returns {{element: HTMLElement, update: (change: Change) => void}}
  */
 export function problems(chosen = () => true) {
@@ -40,7 +40,7 @@ export function problems(chosen = () => true) {
         draw();
     }});
     const section = element("section", {class: "problems"}, title, list, more);
-    /** @type {Set<string>|null} texts; null: nothing was drawn yet */
+    /** @type {Set<string>|null} the texts of the problems last drawn; null before the first draw */
     let known = null;
     const arrange = children(list, row);
     let whole = false;

@@ -1,4 +1,4 @@
-/* progress.js - what was begun, until its end: as the live state has it, and then in clusterctl's words. */
+/* progress.js - shows started operations: their progress from the live state, then their result from clusterctl. */
 import {call} from "./clusterctl.js";
 import {trouble} from "./dialog.js";
 import {element} from "./dom.js";
@@ -9,7 +9,7 @@ import {live, watch} from "./state.js";
 const ROWS_MAX = 200;
 
 /**
- * As clusterctl begins its lines: "web1: live-migrate node1 -> node2"
+ * Describes an operation as clusterctl does: "web1: live-migrate node1 -> node2"
  * @param {Operation} op
  */
 export function describe(op) {
@@ -29,7 +29,7 @@ function row(op) {
         op.error && element("p", {}, op.error));
 }
 
-/** @param {Ended} operation what keeps VMs where they are, and what would let them go */
+/** @param {Ended} operation whose blocked VMs and hints are listed */
 function remarks({blocked = [], remedies = []}) {
     return [
         ...blocked.map((b) => element("p", {}, `VM '${b.vm}' was not moved: ${b.why}`)),
@@ -38,20 +38,20 @@ function remarks({blocked = [], remedies = []}) {
 }
 
 /**
- * The live state has heard of the operation, and has it no more.
+ * Whether the operation has finished: the live state is recent enough to include it, but no longer lists it.
  * @param {string} id
  */
 const isOver = (id) => live.cluster !== null && live.cluster.index >= Number(id) && !live.operations.has(id);
 
 /**
- * Shows operations in `root` while they go on.
+ * Shows the operations in `root` until they have finished.
  * @param {HTMLElement} root
  * @param {Operation[]} begun
  * @param {(failed: number) => void} ended
- * @returns {() => void} ends the showing; the operations go on
+ * @returns {() => void} stops the display; the operations continue
  */
 export function follow(root, begun, ended) {
-    /** @type {Map<string, Ended|null>} null: nothing is known of it any more */
+    /** @type {Map<string, Ended|null>} finished operations by ID; null if the result is no longer known */
     const ends = new Map();
     const list = element("ul", {class: "begun"}), rest = element("p"), said = element("div");
     let asking = false;
@@ -70,7 +70,7 @@ export function follow(root, begun, ended) {
         rest.textContent = rows.length > ROWS_MAX ? `and ${rows.length - ROWS_MAX} more` : "";
     }
 
-    /** @param {string[]} ids of those that have ended: all at once, for there may be thousands */
+    /** @param {string[]} ids finished operations, queried in one call because there may be thousands */
     async function ask(ids) {
         try {
             /** @type {Outcome} */

@@ -1,14 +1,14 @@
-/* state.js - the cluster as clusterctl last said it, and who is told when it changes.
+/* state.js - the cluster's state as clusterctl last reported it, and notifications about changes.
 
        const stop = watch((change) => change.vms.has("web1") && show(live.vms.get("web1")));
 
-   Those who watch are told at most once a frame, of all that has changed since, and not at all while nobody looks. */
+   Watchers get the accumulated changes at most once per animation frame, and never while the page is hidden. */
 import {Refusal, follow} from "./clusterctl.js";
 
 const RETRY_MS = 3000;
 
 export const live = {
-    /** @type {Cluster|null} null before the first picture */
+    /** @type {Cluster|null} null until the first status arrives */
     cluster: null,
     /** @type {Problem[]} */
     problems: [],
@@ -18,9 +18,9 @@ export const live = {
     vms: new Map(),
     /** @type {Map<string, Volume>} */
     volumes: new Map(),
-    /** @type {Map<string, Operation>} those under way, by id */
+    /** @type {Map<string, Operation>} the operations in progress, by ID */
     operations: new Map(),
-    /** @type {Refusal|null} why this picture is not live: it is as old as `seen` then */
+    /** @type {Refusal|null} why the state is not being updated; it then dates from `seen` */
     error: null,
     /** @type {Date|null} when the last error began */
     seen: null,
@@ -28,7 +28,7 @@ export const live = {
 
 /** @type {Set<(change: Change) => void>} */
 const watchers = new Set();
-/** @type {Change|null} what they have not been told */
+/** @type {Change|null} the changes that the watchers have not received yet */
 let untold = null;
 
 /** @returns {Change} */
@@ -40,7 +40,7 @@ function nothing() {
 }
 
 /**
- * What a view that begins has not seen: all of it.
+ * Returns a change that covers the whole state, for a view's first draw.
  * @returns {Change}
  */
 export function everything() {
@@ -70,7 +70,7 @@ function changed() {
 
 /**
  * @param {(change: Change) => void} each
- * @returns {() => void} ends it
+ * @returns {() => void} unregisters the watcher
  */
 export function watch(each) {
     watchers.add(each);
@@ -81,7 +81,7 @@ export function watch(each) {
 const same = (a, b) => JSON.stringify(a) === JSON.stringify(b);
 
 /**
- * Takes a list's change into what is live.
+ * Applies a list's change to the live state.
  * @template T
  * @param {"nodes"|"vms"|"volumes"|"operations"} kind
  * @param {ListChange<T>} change
@@ -105,7 +105,7 @@ function merge(kind, change) {
 }
 
 /**
- * A whole list: what is not in it is gone.
+ * Replaces a whole list in the live state, and removes the elements that are not in `elements`.
  * @param {"nodes"|"vms"|"volumes"|"operations"} kind
  * @param {any[]} elements
  */
@@ -162,9 +162,9 @@ function take(line) {
 let source = null;
 let timer = 0;
 
-/** Begins, or begins anew without waiting for the next try. */
+/** Starts following the cluster's status. If called again, reconnects immediately. */
 export function connect() {
-    /** @type {Refusal|null} its last word, which says more than that it has ended */
+    /** @type {Refusal|null} the last reported error, which explains more than the command's exit */
     let last = null;
 
     clearTimeout(timer);

@@ -1,4 +1,4 @@
-/* story.js - why a VM or a node is as it is, and what happened to it last: a part of its page. */
+/* story.js - the sections of a VM's or node's page that show `clusterctl explain` and the recent events. */
 import {call, lines} from "./clusterctl.js";
 import {trouble} from "./dialog.js";
 import {element} from "./dom.js";
@@ -11,7 +11,7 @@ const EVENTS = 30;
 /**
  * @param {"vm"|"node"} kind
  * @param {string} name
- * @param {() => Promise<void>} [more] what else is to be asked when something has changed
+ * @param {() => Promise<void>} [more] an additional query to run on each refresh
  * @returns {{elements: HTMLElement[], update: (change: Change) => void, close: () => void}}
  */
 export function story(kind, name, more = async () => {}) {

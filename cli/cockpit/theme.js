@@ -1,4 +1,4 @@
-/* theme.js - light or dark, as Cockpit is. Before the first paint, so it is no module. */
+/* theme.js - follows Cockpit's light or dark theme. It is not a module, because it must run before the first paint. */
 (() => {
     const system = matchMedia("(prefers-color-scheme: dark)");
 

@@ -1,8 +1,8 @@
-/* timeline.js - a recovery as a picture: a line for each VM, from the loss until it is up again. */
+/* timeline.js - draws a recovery as a chart with one bar per VM, from the node's loss until the VM is up again. */
 import {element, svg} from "./dom.js";
 import {seconds} from "./moments.js";
 
-/** What a VM waits for, one after the other, with the time that ends it. */
+/** The steps of a VM's recovery in order, each with the key of its end time. */
 const PARTS = /** @type {const} */ ([
     {part: "confirm", until: "confirmed", label: "power-off confirmation"},
     {part: "place", until: "decided", label: "placement"},
@@ -10,10 +10,10 @@ const PARTS = /** @type {const} */ ([
     {part: "start", until: "up", label: "VM start"},
 ]);
 
-/** What no line shows: it is before the loss, or after the VM is up. */
+/** Labels of the steps that the chart omits, because they are before the loss or after the VM is up. */
 const BESIDE = {detect: "failure detection", guest: "guest boot"};
 
-const NAMED_MAX = 40; // more lines are thinner, and have no name beside them
+const NAMED_MAX = 40; // with more VMs, the bars are thin and have no labels
 const HEIGHT = 20, THIN = 4, AXIS = 22;
 const STEPS = 6;
 
@@ -24,18 +24,24 @@ export const partLabel = (part) => (
 /** @param {string|null} time */
 const ms = (time) => (time ? Date.parse(time) : null);
 
-/** @param {Recovery} recovery in milliseconds since the loss */
+/**
+ * Returns the length of the time axis, in milliseconds since the loss.
+ * @param {Recovery} recovery
+ */
 function length(recovery) {
     const times = recovery.vms.flatMap((vm) => PARTS.map((p) => ms(vm[p.until])));
     const lost = Date.parse(recovery.lost);
     const known = Math.max(lost, ms(recovery.confirmed) || 0, ...times.map((t) => t || 0)) - lost;
-    // What is still open goes on to now; but a VM that waits for days does not press the others together.
+    // An unfinished recovery extends to now, but with a limit, so that a VM waiting for days does not shrink the rest.
     const open = recovery.ended === null ? Math.min(Date.now() - lost, 3 * known + 10000) : 0;
 
     return Math.max(open, known, 100);
 }
 
-/** @param {number} all 1, 2 or 5 and zeros: how far the marks of the axis are apart */
+/**
+ * Returns the distance between the axis ticks: 1, 2 or 5 times a power of ten.
+ * @param {number} all
+ */
 function step(all) {
     const rough = all / STEPS, ten = 10 ** Math.floor(Math.log10(rough));
 
@@ -59,7 +65,7 @@ function line(vm, lost, all, y, height) {
 
     for (const [i, {part, until, label}] of PARTS.entries()) {
         if (!vm[until] && PARTS.slice(i).some((p) => vm[p.until])) {
-            continue; // the audit trail lacks only this one
+            continue; // the audit trail lacks this step's time, but has a later one
         }
         const end = ms(vm[until]), to = end === null ? all : Math.min(end - lost, all);
 
@@ -79,12 +85,15 @@ function line(vm, lost, all, y, height) {
     return bars;
 }
 
-/** @param {RecoveredVm} vm those that came up first come first, like stairs */
+/**
+ * The sort key, which puts the VMs that came up first at the top.
+ * @param {RecoveredVm} vm
+ */
 const order = (vm) => ms(vm.up) || ms(vm.started) || ms(vm.decided) || Infinity;
 
 /**
  * @param {Recovery} recovery
- * @param {string} label what it shows, for those who do not see it
+ * @param {string} label a description for screen readers
  */
 export function timeline(recovery, label) {
     const vms = [...recovery.vms].sort((a, b) => order(a) - order(b) || a.vm.localeCompare(b.vm));

@@ -1,4 +1,4 @@
-/* types.d.ts - what clusterctl prints (clusterctl(8), JSON AND XML), and what the page uses of Cockpit. */
+/* types.d.ts - types for clusterctl's output (clusterctl(8), JSON AND XML), the page, and the Cockpit API it uses. */
 
 interface Exception {
     message: string;
@@ -38,11 +38,11 @@ interface Cluster {
     votes: number;
     expected_votes: number;
     quorum: number;
-    /** How many more votes may be lost. */
+    /** How many more votes can be lost without losing quorum. */
     can_lose: number;
-    /** The same as a sentence. */
+    /** can_lose as a sentence. */
     outlook: string | null;
-    /** Whether the VMs of lost nodes find a place. */
+    /** Describes whether there is enough capacity to restart the VMs of lost nodes. */
     room: string | null;
     /** What the balancer or power saving proposes, and the command for it. An older clusterd omits them. */
     advice?: string | null;
@@ -53,7 +53,7 @@ interface Cluster {
 interface Load {
     cpu: number;
     cpu_ready: number;
-    /** Only nodes have it. */
+    /** Only for nodes. */
     memory_stall?: number;
     swap_mib: number;
     disk_kib_s: number;
@@ -100,7 +100,7 @@ interface Vm {
     guest?: "answers" | "hangs" | null;
     guest_since?: string | null;
     check?: { probe: string; state: string | null; answer: string | null };
-    /** Paused by a person. */
+    /** The VM was paused by an operator. */
     suspended: boolean;
 }
 
@@ -120,7 +120,7 @@ interface Operation {
     id: string;
     kind: string;
     vm: string | null;
-    /** All that move together, for a rule keeps them so. */
+    /** All VMs that migrate together because of a rule. */
     vms?: string[];
     from: string | null;
     to: string | null;
@@ -130,11 +130,11 @@ interface Operation {
     ended: string | null;
     error: string | null;
     scheduled?: string;
-    /** Of a rolling update: its step, and what that waits for. */
+    /** For a rolling update: its current step, and what that step waits for. */
     activity?: string;
     waits?: string | null;
     update?: {paused: boolean};
-    /** Of which one it is a part, such as a drain. */
+    /** The ID of the parent operation, such as a drain. */
     parent: string | null;
     node: string | null;
     volume: string | null;
@@ -143,14 +143,14 @@ interface Operation {
     why: string | null;
 }
 
-/** An operation as `ops wait` has it at its end. */
+/** A finished operation, as `ops wait` prints it. */
 type Ended = Operation & {
     operations?: Operation[];
     blocked?: {vm: string; why: string}[];
     remedies?: {vm: string; hint: string}[];
 };
 
-/** What `ops wait` prints: of several operations the lists. */
+/** The output of `ops wait`. With several operations, it has the lists instead of the single members. */
 interface Outcome {
     operation?: Ended;
     operations?: Ended[];
@@ -158,7 +158,7 @@ interface Outcome {
     errors?: {message: string; hint: string | null}[];
 }
 
-/** What is printed of what was begun; of several objects the errors have their names. */
+/** The output of a command run with --no-wait. With several objects, each error names its object. */
 interface Begun {
     operation?: Operation;
     operations?: Operation[];
@@ -175,9 +175,9 @@ interface Status {
     operations: Operation[];
 }
 
-/** What a view is told: what has changed since it was told last. Names (of operations: ids) of what is new, other or gone. */
+/** The changes since a view's last update. Each set has the names (or IDs) of added, changed and removed objects. */
 interface Change {
-    /** live.error or live.seen: the picture is an old one now, or a live one again. */
+    /** live.error or live.seen changed: the state has become outdated, or is current again. */
     error: boolean;
     cluster: boolean;
     problems: boolean;
@@ -187,23 +187,23 @@ interface Change {
     operations: Set<string>;
 }
 
-/** What `show` of a view returns. */
+/** The result of View.show(). */
 interface Shown {
     update?(change: Change): void;
-    /** The user goes elsewhere: end what goes on for this view. */
+    /** Called when the user leaves the view, to stop its background work. */
     close?(): void;
 }
 
-/** A page of the page: #/PATH/REST. `show` puts it into `root`, which is empty. */
+/** A view at the URL #/PATH/REST. `show` draws it into the empty element `root`. */
 interface View {
     path: string;
     title: string;
-    /** In the navigation; the others are reached from there. */
+    /** Whether the view has a tab in the navigation. Other views are reached through links. */
     listed?: boolean;
     show(root: HTMLElement, rest: string[]): Shown;
 }
 
-/** A list's part of a change: elements that are new or other, and names (of operations: ids) of those that are gone. */
+/** The changes to one list: the added or changed elements, and the names (or IDs) of the removed ones. */
 interface ListChange<T> {
     set: T[];
     gone: string[];
@@ -222,33 +222,33 @@ type StatusLine =
     }}
     | {error: {code: string; message: string; hint: string | null}};
 
-/** An element of `clusterctl --json events --recoveries`; times are null for what has not happened (yet). */
+/** An element of `clusterctl --json events --recoveries`. A time is null if that step has not happened. */
 interface Recovery {
     node: string;
-    /** The VM that ended there by itself; null: the node was lost. */
+    /** The VM that stopped unexpectedly on the node, or null if the recovery is for the whole node. */
     vm: string | null;
     why: string;
-    /** The node's last word before that. */
+    /** The last contact with the node before it was lost. */
     heard: string | null;
-    /** When the cluster saw it. Where `seen` is false it did not, as in a blackout: then the first word of it after that. */
+    /** When the failure was detected or, if `seen` is false (as after a power outage), when it became known. */
     lost: string;
     seen: boolean;
-    /** Nothing of it can run any more, and how that is known ("off": its fence devices said so, "ended": its node did). */
+    /** When and how the VMs were confirmed stopped ("off": reported by the fence devices, "ended": by the node). */
     confirmed: string | null;
     how: "fenced" | "off" | "operator" | "returned" | "ended" | null;
-    /** Tries to fence it, and what was wrong with the last one that failed. */
+    /** The number of fencing attempts, and the last failed attempt's error. */
     fences: number;
     error: string | null;
-    /** The node has joined again. */
+    /** When the node rejoined. */
     back: string | null;
-    /** All is up that is to be. */
+    /** When all VMs that should run were up again. */
     ended: string | null;
-    /** Of the way of the VM that came up last: to see the loss, to know that the node was off, a place, its turn there, … */
+    /** The slowest step of the VM that came up last. "turn" is the wait in the node's start queue. */
     slowest: {
         part: "detect" | "confirm" | "place" | "turn" | "start" | "guest";
         ms: number; vm: string | null; hint: string | null;
     } | null;
-    /** None: they ran on, or there were none that had to be started. */
+    /** Empty if the VMs kept running, or none had to be restarted. */
     vms: RecoveredVm[];
 }
 
@@ -262,12 +262,12 @@ interface RecoveredVm {
     decided: string | null;
     started: string | null;
     up: string | null;
-    /** Its guest's agent has answered. */
+    /** When the guest agent first responded. */
     guest: string | null;
     state: "waiting" | "starting" | "up" | "failed";
-    /** Why there; or why it is not up. */
+    /** Why the new node was chosen, or why the VM is not up. */
     why: string | null;
-    /** How often its start was begun, and what was wrong with the last one that failed. */
+    /** The number of start attempts, and the last failed attempt's error. */
     starts: number;
     error: string | null;
 }
@@ -284,7 +284,7 @@ interface ClusterEvent {
     why: string | null;
 }
 
-/** `--dry-run` of a move or a drain. */
+/** The output of a migration or a drain with `--dry-run`. */
 interface Plan {
     plan: {
         vm: string;
@@ -297,29 +297,29 @@ interface Plan {
     }[];
 }
 
-/** What the user chooses before an action, such as a node. Choices with a help stand below each other. */
+/** An input in an action's dialog, such as the target node. Choices with `help` are shown as radio buttons. */
 interface Field {
     key: string;
     label: string;
     choices(): {value: string; label: string; help?: string}[];
 }
 
-/** What can be done with a kind of thing. */
+/** An action on a kind of object, such as starting a VM. */
 interface Action {
     key: string;
     label: string;
-    /** On the button that does it. */
+    /** The label of the dialog's submit button. */
     button: string;
     danger?: boolean;
-    /** clusterctl has a dry run of it. */
+    /** The command supports --dry-run. */
     dry?: boolean;
-    /** It puts a VM on a node, and has no dry run: `explain` says which ones are possible. */
+    /** The action places a VM but has no dry run, so the dialog shows the possible nodes from `explain`. */
     places?: boolean;
-    /** Whether it makes sense now, for what the live state has of the thing. */
+    /** Whether the action applies to the object in its current state. */
     can(thing: any): boolean;
-    /** What it does, as clusterctl's own help says it. */
+    /** A description of the action, based on clusterctl's help. */
     says?: string;
     fields: Field[];
-    /** The commands: words after `clusterctl`, names after "--". */
+    /** Returns the commands to run, each as clusterctl's arguments, with the names after "--". */
     words(names: string[], choice: Record<string, string>): string[][];
 }

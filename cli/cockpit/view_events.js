@@ -1,4 +1,4 @@
-/* view_events.js - #/events: the audit trail, newest first, live, to search. #/events/vm/NAME has those of one VM. */
+/* view_events.js - #/events: the live, searchable audit trail, newest first. #/events/vm/NAME shows one VM's events. */
 import {Refusal, follow} from "./clusterctl.js";
 import {trouble} from "./dialog.js";
 import {element} from "./dom.js";
@@ -11,7 +11,7 @@ const RETRY_MS = 3000;
 const TYPING_MS = 300;
 
 /**
- * The text, in which names in quotes lead to what is called so, and the event's own without them as well.
+ * Turns quoted VM and node names in the text into links. In a text without quotes, links the event's own VM and node.
  * @param {string} text
  * @param {ClusterEvent} [event]
  * @returns {(Node|string)[]}
@@ -43,16 +43,16 @@ export function eventRow(event) {
         !text.startsWith(event.kind) && element("span", {class: "kind"}, event.kind), " ",
         element("span", {class: "text"}, ...linked(text, event)),
         event.vm && unnamed(event.vm) && element("span", {}, " ", link("vm", event.vm)),
-        // an operation's begin has the node that the VM comes from, and reads as if it began there
+        // Omit the node of "op-begin": it is the VM's previous node, and would suggest that the operation ran there.
         event.node && event.kind !== "op-begin" && unnamed(event.node) &&
             element("span", {}, " ", link("node", event.node)),
         why && element("p", {class: "why"}, "reason: ", ...linked(why)));
 }
 
-/** Those that match, newest first; only some of them are drawn, for there may be ten thousands. */
+/** The matching events, newest first. They are drawn a page at a time, because there may be tens of thousands. */
 class List {
     constructor() {
-        /** @type {ClusterEvent[]} oldest first, as they come */
+        /** @type {ClusterEvent[]} in order of arrival, oldest first */
         this.events = [];
         this.drawn = 0;
         this.list = element("ol", {class: "events"});
@@ -79,10 +79,10 @@ class List {
         this.say();
     }
 
-    /** @param {ClusterEvent[]} events new ones */
+    /** @param {ClusterEvent[]} events newly received events */
     add(events) {
         this.events.push(...events);
-        if (events.length > PAGE) { // a history, not news
+        if (events.length > PAGE) { // a large backlog: draw only the newest page
             this.list.replaceChildren();
             this.drawn = 0;
             this.older();
@@ -124,7 +124,7 @@ export const events = {
         const node = select("All", [...live.nodes.keys()], kind === "node" ? name : "");
         const vm = element("input", {list: "vm-names", value: kind === "vm" ? name : "", placeholder: "All"});
         const failed = element("div"), list = new List();
-        /** @type {ClusterEvent[]} come since the last frame */
+        /** @type {ClusterEvent[]} events received since the last animation frame */
         let fresh = [];
         /** @type {{stop: () => void}|null} */
         let source = null;

@@ -6,12 +6,12 @@ import {picture} from "./picture.js";
 import {problems} from "./problems.js";
 import {everything, live} from "./state.js";
 
-const OPERATIONS = 20; /* then they are counted */
+const OPERATIONS = 20; /* the maximum number of operations shown */
 
 const LEGEND = [["here", "running"], ["busy", "starting, stopping or migrating"], ["coming", "incoming"],
     ["lost", "paused, failed or unknown"], ["mean", "average of all nodes"]];
 
-/** The votes, as `clusterctl quorum` says it. */
+/** Describes the votes, as `clusterctl quorum` does. */
 function votes() {
     const c = /** @type {Cluster} */ (live.cluster);
 
@@ -22,7 +22,7 @@ function votes() {
     ];
 }
 
-/** How many VMs are in which state, the more frequent first; each leads to them. */
+/** Returns the number of VMs in each state, most frequent first, as links to the filtered VM list. */
 function counts() {
     /** @type {Map<string, number>} */
     const all = new Map();
@@ -39,7 +39,7 @@ const step = (title, text, ...commands) => element("li", {}, element("strong", {
 /** @param {Problem} p an older clusterd sends no code, so its hint identifies the problem */
 const isUnfenced = (p) => (p.code ? p.code === "no-fence-device" : p.hint?.startsWith("clusterctl fence add"));
 
-/** What `clusterctl cluster setup` says at its end, while it is still to be done. */
+/** Returns the next steps that `clusterctl cluster setup` prints, as long as the cluster has no VMs. */
 function next() {
     return live.vms.size ? [] : [element("h2", {}, "Next steps"), element("p", {}, "Run these commands on any node:"),
         element("ol", {},

@@ -1,4 +1,4 @@
-/* view_recoveries.js - #/recoveries: what came of each loss of a node, newest first, and live while it is under way. */
+/* view_recoveries.js - #/recoveries: the recovery from each node loss, newest first, updated while in progress. */
 import {call} from "./clusterctl.js";
 import {trouble} from "./dialog.js";
 import {element} from "./dom.js";
@@ -32,7 +32,10 @@ function beginning(r) {
         : `power-off still not confirmed after ${lasted(r.lost, new Date().toISOString())}`);
 }
 
-/** @param {Recovery} r how it went, in clusterctl's words */
+/**
+ * Summarizes a recovery in one line, like clusterctl.
+ * @param {Recovery} r
+ */
 function summary(r) {
     const up = r.vms.filter((vm) => vm.up).length, n = r.vms.length;
     const vms = n === 0 ? r.confirmed && ", no VMs needed a restart"
@@ -63,7 +66,7 @@ function table(r) {
 }
 
 /**
- * A part that is drawn when it is opened.
+ * Returns a collapsible section whose content is drawn when it is first opened.
  * @param {string} title
  * @param {boolean} open
  * @param {() => Node[]} draw
@@ -98,7 +101,7 @@ export const recoveries = {
     listed: true,
     show(root) {
         const list = element("div");
-        /** @type {Map<string, boolean>} what the user has opened and closed */
+        /** @type {Map<string, boolean>} which sections the user has opened or closed */
         const opened = new Map();
         let goes = true, under = false, printed = "";
 

@@ -1,4 +1,4 @@
-/* view_vm.js - #/vm/NAME and #/node/NAME: how it is, why, what can be done, what happened to it last. */
+/* view_vm.js - #/vm/NAME and #/node/NAME: a VM's or node's state, explanation, actions and recent events. */
 import {toolbar} from "./actions.js";
 import {call} from "./clusterctl.js";
 import {element} from "./dom.js";
@@ -11,13 +11,13 @@ import {everything, live} from "./state.js";
 import {story} from "./story.js";
 import {unfiltered, vmTable} from "./vm_table.js";
 
-/** @param {[string, Node|string|number|null|undefined|false][]} facts those that say nothing are left out */
+/** @param {[string, Node|string|number|null|undefined|false][]} facts entries without a value are omitted */
 function list(facts) {
     return element("dl", {class: "facts"}, ...facts.filter(([, value]) => value).flatMap(
         ([name, value]) => [element("dt", {}, name), element("dd", {}, value)]));
 }
 
-/** @param {Vm} vm @param {any} more what `vm show` has; null: not yet */
+/** @param {Vm} vm @param {any} more the reply to `vm show`, or null until it arrives */
 function facts(vm, more) {
     const cpus = more?.cpus ?? vm.cpus;
 

@@ -1,8 +1,8 @@
-/* view_vms.js - #/vms: all VMs; #/vms?state=STATE: those. */
+/* view_vms.js - #/vms lists all VMs, and #/vms?state=STATE only the VMs in that state. */
 import {everything} from "./state.js";
 import {unfiltered, vmTable} from "./vm_table.js";
 
-/** Kept while the user is in another view. A node's table has its own, so that it hides none of the node's VMs. */
+/** The filter, kept across views. A node's table has its own filter, so that this one never hides a node's VMs. */
 const asked = unfiltered();
 
 /** @type {View} */

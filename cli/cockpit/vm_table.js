@@ -1,14 +1,14 @@
-/* vm_table.js - VMs as a table to filter and to sort. Only the rows that can be seen are in the page, so thousands are
-   quick; the table says how many there are and which these are, and the arrow keys go through all of them. */
+/* vm_table.js - a table of VMs with filtering and sorting. Only the visible rows are in the DOM, so thousands of VMs
+   stay fast. ARIA attributes give the total and each row's position, and the arrow keys reach every row. */
 import {actions} from "./actions.js";
 import {children, element} from "./dom.js";
 import {watchLoad} from "./load.js";
 import {link, memory, state} from "./parts.js";
 import {live} from "./state.js";
 
-const AHEAD = 8; /* rows above and below what can be seen */
+const AHEAD = 8; /* extra rows above and below the visible ones */
 
-/** What needs a look comes first. */
+/** The sort order of the states: those that need attention come first. */
 const STATES = ["failed", "unknown", "paused", "starting", "stopping", "saving", "restoring", "migrating", "running",
     "saved", "stopped"];
 const PRIORITIES = ["high", "medium", "low", "none"];
@@ -28,13 +28,13 @@ const COLUMNS = [
     {key: "waiting", title: "Waiting", by: (vm) => -(loads.get(vm.name)?.cpu_ready ?? -1)},
 ];
 
-/** A table's filter and sort order, as they are at first. */
+/** Returns a table's initial filter and sort order. */
 export const unfiltered = () => ({text: "", state: "", column: "name", down: false});
 
 const order = new Intl.Collator("en", {numeric: true});
 
 /**
- * Beyond its state: what it waits for, or is not as wanted.
+ * Returns the note beside a VM's state: its operation in progress, or else its problem.
  * @param {Vm} vm
  */
 function note(vm) {
@@ -66,7 +66,7 @@ function row(name, chosen) {
             cells[1].replaceChildren(state(vm.suspended ? "suspended" : vm.state),
                 text && element("span", {class: "note", title: text}, text));
             cells[2].replaceChildren(...vm.node ? [link("node", vm.node)]
-                : vm.owner ? ["(", link("node", vm.owner), ")"] : ["-"]); // it is off, and would start there
+                : vm.owner ? ["(", link("node", vm.owner), ")"] : ["-"]); // a stopped VM's assigned node
             cells[3].textContent = vm.priority;
             cells[4].textContent = memory(vm.memory_mib);
             cells[5].textContent = String(vm.cpus);
@@ -76,7 +76,7 @@ function row(name, chosen) {
     };
 }
 
-/** Room for rows that are not in the page. */
+/** Creates a spacer in place of the rows that are not in the DOM. */
 function gap() {
     const td = element("td", {colspan: COLUMNS.length + 1});
 
@@ -90,7 +90,7 @@ function gap() {
 }
 
 /**
- * Which of the VMs have their row in the page: those that can be seen, and the one that has the focus.
+ * Returns the indexes of the rows to render: the visible ones, and the one that has the focus.
  * @param {HTMLElement} body
  * @param {Vm[]} vms
  * @param {number} height of a row
@@ -107,7 +107,7 @@ function seen(body, vms, height) {
 }
 
 /**
- * What can be done with the VMs that are chosen.
+ * Creates the bar with the actions for the selected VMs.
  * @param {Set<string>} chosen
  * @param {() => void} clear
  */
@@ -132,12 +132,12 @@ function choice(chosen, clear) {
 
 /**
  * @param {HTMLElement} root
- * @param {ReturnType<typeof unfiltered>} asked changed as the user filters and sorts
- * @param {(vm: Vm) => boolean} [within] all
- * @returns {{update: (change: Change) => void, close: () => void}} update at first with everything()
+ * @param {ReturnType<typeof unfiltered>} asked the filter and sort order, which the table updates in place
+ * @param {(vm: Vm) => boolean} [within] selects the VMs; the default is all
+ * @returns {{update: (change: Change) => void, close: () => void}} first call update() with everything()
  */
 export function vmTable(root, asked, within = () => true) {
-    /** @type {Set<string>} names */
+    /** @type {Set<string>} the names of the selected VMs */
     const chosen = new Set();
     const body = element("tbody", {onchange: (event) => {
         chosen[event.target.checked ? "add" : "delete"](event.target.value);
@@ -167,9 +167,9 @@ export function vmTable(root, asked, within = () => true) {
         chosen.clear();
         choose(gone);
     });
-    /** @type {Vm[]} by name */
+    /** @type {Vm[]} all VMs, sorted by name */
     let all = [];
-    /** @type {Vm[]} what is asked for, as it is sorted */
+    /** @type {Vm[]} the VMs that match the filter, in display order */
     let vms = [];
     let height = 40;
 
@@ -184,7 +184,7 @@ export function vmTable(root, asked, within = () => true) {
         return {element: button, set: (n) => button.replaceChildren(state(key), ` ${n.toLocaleString()}`)};
     });
 
-    /** @param {Set<string>} [again] VMs whose rows are to be written anew */
+    /** @param {Set<string>} [again] VMs whose rows must be redrawn */
     function draw(again) {
         /** @type {[string, any][]} */
         const items = [];
@@ -241,7 +241,7 @@ export function vmTable(root, asked, within = () => true) {
     }
 
     /**
-     * The arrow keys go from row to row, also to those that are not in the page.
+     * Moves the focus between rows with the arrow keys, including rows that are not in the DOM yet.
      * @param {KeyboardEvent} event
      */
     function walk(event) {
@@ -265,7 +265,7 @@ export function vmTable(root, asked, within = () => true) {
         link?.focus({preventScroll: true});
     }
 
-    /** The height of a row follows the width of the window, and the size of its letters. */
+    /** Measures the row height, which depends on the window's width and the font size. */
     function measure() {
         height = /** @type {HTMLElement|null} */ (body.querySelector("tr:not(.gap)"))?.offsetHeight || height;
         draw();
