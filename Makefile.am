@@ -1,4 +1,4 @@
-# One non-recursive makefile; each folder adds its own fragment.
+# One non-recursive makefile; each directory adds its own fragment.
 AM_CPPFLAGS = -I$(top_srcdir)/clusterd -I$(top_srcdir)/agents -I$(top_srcdir) -D_GNU_SOURCE
 AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS)
 ARFLAGS = cr
@@ -24,5 +24,5 @@ include xml/Makefile.inc
 include packaging/Makefile.inc
 include tests/Makefile.inc
 
-# Last, for they are short: two at a time end together.
+# The short unit tests run last, so that parallel test jobs finish at about the same time.
 TESTS += $(check_PROGRAMS)

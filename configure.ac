@@ -21,7 +21,7 @@ AS_CASE([$prefix], [NONE | /usr],
       AS_IF([test "$runstatedir" = '${localstatedir}/run'], [runstatedir=/run])])],
   [AC_MSG_WARN([libvirt and the other nodes expect clusterd in /usr; to install a cluster node, omit --prefix])])
 
-dnl Each missing library is named together with the Debian package that has it.
+dnl Checks for a library. The error for a missing one names the Debian package to install.
 AC_DEFUN([CLUSTERD_NEED],
   [PKG_CHECK_MODULES([$1], [$2], [],
     [AC_MSG_ERROR([$2 was not found: install the Debian package $3])])])
@@ -48,7 +48,7 @@ PKG_CHECK_MODULES([PE_STATUS], [pacemaker-pe_rules >= 2.1], [have_pe_status=yes]
 AC_CHECK_HEADER([bzlib.h], [], [have_pe_status=no])
 AS_IF([test "$have_pe_status" = no],
   [AC_MSG_NOTICE([Pacemaker or bzip2 development files were not found: clusterctl config import will not support Pacemaker configurations])])
-dnl Its headers are not free of warnings.
+dnl Include Pacemaker's headers as system headers, because they cause warnings.
 PE_STATUS_CFLAGS=$(echo "$PE_STATUS_CFLAGS" | sed 's|-I\([[^ ]]*pacemaker\)|-isystem \1|g')
 AM_CONDITIONAL([PE_STATUS], [test "$have_pe_status" = yes])
 CLUSTERD_NEED([CMOCKA], [cmocka], [libcmocka-dev])

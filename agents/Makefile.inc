@@ -1,4 +1,4 @@
-# OCF agents, and what they share (also linked by their unit tests).
+# The OCF agents and their shared library, which their unit tests also link.
 ocfdir = $(ocfrootdir)/resource.d/clusterd
 ocf_PROGRAMS = agents/VirtualMachine agents/SharedVolume
 
@@ -18,11 +18,11 @@ agents_VirtualMachine_LDADD = libagents.a libjson.a libdomain.a libcommon.a $(JS
 agents_SharedVolume_SOURCES = agents/SharedVolume.c
 agents_SharedVolume_LDADD = libagents.a libcommon.a
 
-# The program of alerts that are mails.
+# The alert program that sends email.
 pkglibexec_PROGRAMS += agents/mail
 agents_mail_SOURCES = agents/mail.c
 
-# Keeps fence agents waiting until a fence is committed.
+# Keeps prestarted fence agents waiting until the decision to fence is committed.
 pkglibexec_PROGRAMS += agents/fence-keeper
 agents_fence_keeper_SOURCES = agents/fence_keeper.c
 

@@ -156,7 +156,7 @@ nodist_libcli_a_SOURCES = cli/configuration_rng.h
 libcli_a_CPPFLAGS = $(clusterctl_CPPFLAGS)
 libcli_a_CFLAGS = $(clusterctl_CFLAGS)
 
-# What `validate --html` writes.
+# The helper that generates the HTML report for `validate --html`.
 pkglibexec_PROGRAMS += cli/validate/page
 cli_validate_page_SOURCES = cli/validate/page.c
 nodist_cli_validate_page_SOURCES = cli/report_xsl.h
@@ -164,7 +164,7 @@ cli_validate_page_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_builddir)/cli
 cli_validate_page_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS) $(XSLT_CFLAGS)
 cli_validate_page_LDADD = $(XML_LIBS) $(XSLT_LIBS)
 
-# What `config import pacemaker` reads the file with, where Pacemaker's library is one that lets it.
+# The CIB reader for `config import pacemaker`. It is built only if configure found a suitable Pacemaker library.
 if PE_STATUS
 pkglibexec_PROGRAMS += cli/import/cib
 cli_import_cib_SOURCES = cli/import/cib.c cli/import/cib.h cli/import/cib_constraints.c cli/import/cib_resources.c
@@ -173,7 +173,7 @@ cli_import_cib_LDADD = libdomain.a libcommon.a $(JSON_LIBS) $(PE_STATUS_LIBS) -l
 clusterctl_CPPFLAGS += -DCLUSTERD_CIB_PROGRAM='"$(pkglibexecdir)/cib"'
 endif
 
-# Documents that are part of the program, so that it has them wherever it runs: xml/NAME.rng as NAME_rng.
+# Files embedded in the programs, so that they need not be installed: xml/NAME.rng becomes the array NAME_rng.
 BUILT_SOURCES += cli/configuration_rng.h cli/report_xsl.h
 CLEANFILES += cli/configuration_rng.h cli/report_xsl.h
 EMBED = $(MKDIR_P) cli && { echo "static const unsigned char $$(basename $@ .h)[] = {"; \

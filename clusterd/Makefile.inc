@@ -22,7 +22,7 @@ libcommon_a_SOURCES = \
 	clusterd/common/subnet.c clusterd/common/subnet.h \
 	clusterd/common/why.c clusterd/common/why.h
 
-# What daemon, clusterctl and agents share, but the core must not use: JSON, and code that does I/O.
+# JSON and I/O helpers that the daemon, clusterctl and the agents share. The core must not use them.
 noinst_LIBRARIES += libjson.a
 libjson_a_SOURCES = \
 	clusterd/common/call.c clusterd/common/call.h \

@@ -1,6 +1,6 @@
 EXTRA_DIST += debian packaging/deb tests/packaging/run
 
-# What a firewall has to let in between the hosts, by name.
+# Firewall service definitions with the ports that must be open between the hosts.
 ufwdir = $(sysconfdir)/ufw/applications.d
 dist_ufw_DATA = packaging/ufw/clusterd
 firewallddir = $(prefix)/lib/firewalld/services
@@ -12,11 +12,11 @@ dist_prometheus_DATA = packaging/prometheus/clusterd.rules.yml
 grafanadir = $(pkgdatadir)/grafana
 dist_grafana_DATA = packaging/grafana/clusterd.json
 
-# The group whose members may look at the cluster.
+# The group whose members have read-only access to the cluster.
 sysusersdir = $(prefix)/lib/sysusers.d
 dist_sysusers_DATA = packaging/sysusers.d/clusterd.conf
 
-# clusterd_*.deb, in the folder where make runs.
+# Builds clusterd_*.deb in the directory where make runs.
 .PHONY: deb
 deb: distdir
 	$(AM_V_at)$(srcdir)/packaging/deb '$(distdir)'

@@ -1,4 +1,4 @@
-# What hosts say of themselves, and have done to them, before they are a cluster and after.
+# The program that inspects and configures a host, before and after the host joins a cluster.
 pkglibexec_PROGRAMS += agents/host/host
 agents_host_host_SOURCES = \
 	agents/host/agent_metadata.c \

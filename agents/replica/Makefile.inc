@@ -1,4 +1,4 @@
-# Replicas at another site: what the program `replica` is made of, for its unit tests as well.
+# Replication to another site: the library behind the program `replica`, which its unit tests also link.
 
 noinst_LIBRARIES += libreplica.a
 libreplica_a_SOURCES = \
@@ -35,10 +35,10 @@ libreplica_a_SOURCES = \
 	agents/replica/store/store_take.c
 libreplica_a_CPPFLAGS = $(AM_CPPFLAGS) -DCLUSTERD_CTL_PROGRAM='"$(sbindir)/clusterctl"'
 libreplica_a_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(XML_CFLAGS) $(XXHASH_CFLAGS) $(ZSTD_CFLAGS) $(NBD_CFLAGS) -pthread
-# Whoever links libreplica.a needs these, and libagents.a, libdomain.a, libpki.a and libcommon.a before them.
+# A program that links libreplica.a needs these libraries, after libagents.a, libdomain.a, libpki.a and libcommon.a.
 replica_libs = $(JSON_LIBS) $(GNUTLS_LIBS) $(VIRT_LIBS) -lvirt-qemu $(XML_LIBS) $(XXHASH_LIBS) $(ZSTD_LIBS) $(NBD_LIBS) $(QB_LIBS)
 
-# What `clusterctl replica` asks about the volumes of its host.
+# The helper through which `clusterctl replica` accesses the replicas on this host's volumes.
 pkglibexec_PROGRAMS += agents/replica/replicas
 agents_replica_replicas_SOURCES = \
 	agents/replica/backup.c agents/replica/backup.h \
@@ -46,7 +46,7 @@ agents_replica_replicas_SOURCES = \
 agents_replica_replicas_CFLAGS = $(libreplica_a_CFLAGS)
 agents_replica_replicas_LDADD = libreplica.a libagents.a libdomain.a libpki.a libjson.a libcommon.a $(replica_libs)
 
-# The replicator: one on each node, beside clusterd.
+# The replication service, which runs on each node alongside clusterd.
 pkglibexec_PROGRAMS += agents/replica/replica
 agents_replica_replica_SOURCES = agents/replica/replica.c
 agents_replica_replica_CFLAGS = $(AM_CFLAGS) $(JSON_CFLAGS) $(GNUTLS_CFLAGS) $(VIRT_CFLAGS) $(QB_CFLAGS) -pthread

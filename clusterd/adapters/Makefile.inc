@@ -1,4 +1,4 @@
-# What connects the shell with the world. Linked by the daemon and by the unit tests.
+# The adapters, which connect the shell to the system. Linked by the daemon and by the unit tests.
 noinst_LIBRARIES += libadapters.a
 libadapters_a_SOURCES = \
 	clusterd/adapters/conf.c clusterd/adapters/conf.h \

@@ -1,4 +1,4 @@
-# The decisions: pure.
+# The core: the cluster's state and all decisions. It does no I/O.
 noinst_LIBRARIES += libcore.a
 libcore_a_SOURCES = \
 	clusterd/core/alert/alert.c clusterd/core/alert/alert.h \

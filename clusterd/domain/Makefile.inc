@@ -1,4 +1,4 @@
-# libvirt's domain XML: read, check, follow.
+# Parses and checks libvirt's domain XML, and tracks changes to it.
 noinst_LIBRARIES += libdomain.a
 libdomain_a_SOURCES = \
 	clusterd/domain/arrival.c \

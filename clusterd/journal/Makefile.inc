@@ -1,4 +1,4 @@
-# The replicated journal: pure, links against nothing but libcommon's buf and hash.
+# The replicated journal. It does no I/O, and depends only on libcommon's buf and hash.
 noinst_LIBRARIES += libjournal.a
 libjournal_a_SOURCES = \
 	clusterd/journal/journal.h clusterd/journal/internal.h \

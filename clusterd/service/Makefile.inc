@@ -1,4 +1,4 @@
-# What stands between a client's JSON and the shell.
+# The request handlers, which translate between the clients' JSON and the shell.
 noinst_LIBRARIES += libservice.a
 libservice_a_SOURCES = \
 	clusterd/service/address.c clusterd/service/address.h \

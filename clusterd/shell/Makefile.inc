@@ -1,4 +1,4 @@
-# Facts -> journal -> core -> effects.
+# The shell, which feeds events through the journal to the core, and carries out the core's decisions.
 noinst_LIBRARIES += libshell.a
 libshell_a_SOURCES = \
 	clusterd/ports/address.h \
