@@ -35,8 +35,9 @@ const char *lvm_group_activation(const char *name);
  * Writes an ID for the logical volume at `path` and its disks; the volume need not be active here.
  * Returns:
  * - RC_OK;
- * - RC_NOT_FOUND if no volume was found (`out` is ""), or if its disks have no WWN (`out` is then unique
- *   only on this host);
+ * - RC_NOT_FOUND if LVM is not installed (`out` is ""), or if the volume's disks have no WWN (`out` is
+ *   then unique only on this host);
+ * - RC_FAILED if `lvs` fails, for example because the volume does not exist;
  * - RC_REFUSED for a type that only one host may activate, such as a snapshot (D6).
  */
 int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struct err *e);
