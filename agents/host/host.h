@@ -5,8 +5,9 @@
  *     host ACTION <REQUEST >ANSWER
  *
  * The request and the answer are each one JSON object. Like clusterd's replies, the answer is {"rc": 0,
- * "result": {…}} or {"rc": …, "error": {…}} (docs/formats.md). clusterctl runs the program locally, over
- * SSH as `clusterctl _host ACTION`, or through clusterd on the nodes of its own cluster (cli/host/ask.h).
+ * "result": {…}} or {"rc": …, "error": {…}} (docs/dev/data-formats.md). clusterctl runs the program locally,
+ * over SSH as `clusterctl _host ACTION`, or through clusterd on the nodes of its own cluster
+ * (cli/host/ask.h).
  *
  * To add an inspection topic, write its function in one of the inspect*.c files, add a row to the table in
  * inspect.c, and evaluate its facts in cli/validate/judge_TOPIC.c.

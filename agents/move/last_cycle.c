@@ -34,7 +34,7 @@ static uint64_t number(struct json_object *o, const char *key)
                : 0;
 }
 
-/* Reads the replication service's cycle statistics (docs/formats.md). */
+/* Reads the replication service's cycle statistics (docs/dev/data-formats.md). */
 static void read_figures(const char *folder, struct figures *figures)
 {
     AUTO_JSON struct json_object *o = NULL;

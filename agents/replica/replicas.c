@@ -32,7 +32,8 @@
 
 /* ---- the action `look` ---- */
 
-/* Adds the sending side's statistics for a VM that is replicated to another site (docs/formats.md). */
+/* Adds the sending side's statistics for a VM that is replicated to another site (docs/dev/data-formats.md).
+ */
 static void look_at_figures(const char *volume, const char *uuid, struct json_object *figures)
 {
     AUTO_JSON struct json_object *o = NULL;

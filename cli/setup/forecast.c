@@ -10,7 +10,7 @@
 #include "validate/cluster.h"
 #include "validate/timing.h"
 
-#define START_MS   700 /* time for libvirt to start QEMU (docs/limits.md) */
+#define START_MS   700 /* time for libvirt to start QEMU (tests/bench/README.md) */
 #define INSPECT_MS 20000
 #define ARMING_MS  5000 /* a node announces its watchdog about 2 s after it joins */
 #define POLL_MS    300

@@ -401,23 +401,23 @@ struct result_row {
     X(busy, .to = TO_JOB, .level = 6, .size = 8) /* a live migration did not converge */                     \
     X(stayed, .to = TO_JOB, .level = 7)          /* the migration failed; the VM runs on the source */       \
     X(checked, .to = TO_JOB, .level = 7, .repeats = true) /* D12: ID:PATH of an empty target disk */         \
-    X(unfinished, .to = TO_JOB, .level = 7)               /* the check of a volume has no result */          \
-    X(latency_ms, .to = TO_JOB, .level = 7)               /* of a durable write to a volume */               \
-    X(update, .to = TO_JOB, .level = 7)                   /* N8: "none" is due, or it needs a "reboot" */    \
-    X(state, .to = TO_SHELL)                              /* of the VM after the action */                   \
-    X(cold, .to = TO_SHELL)                               /* why a warm save was not possible */             \
-    X(progress, .to = TO_SHELL)                           /* read while the action runs */                   \
-    X(note, .to = TO_SHELL)                               /* logged as a warning */                          \
-    /* `needs`: what a VM takes from its host (D1). */                                                       \
-    X(files, .to = TO_HOST) /* checksum of its files that are on no volume */                                \
-    X(own, .to = TO_HOST)   /* the first of those files */                                                   \
-    X(fixed, .to = TO_HOST) /* why it can neither migrate live nor be saved */                               \
+    X(unfinished, .to = TO_JOB, .level = 7)               /* the volume check did not finish */              \
+    X(latency_ms, .to = TO_JOB, .level = 7)               /* latency of a synced write to a volume */        \
+    X(update, .to = TO_JOB, .level = 7) /* N8: "none" (no updates), or "reboot" (required) */                \
+    X(state, .to = TO_SHELL)            /* the VM's state after the action */                                \
+    X(cold, .to = TO_SHELL)             /* why a warm save was not possible */                               \
+    X(progress, .to = TO_SHELL)         /* read while the action runs */                                     \
+    X(note, .to = TO_SHELL)             /* logged as a warning */                                            \
+    /* Results of `needs`: the host resources that a VM depends on (D1). */                                  \
+    X(files, .to = TO_HOST) /* checksum of the VM's host-local files */                                      \
+    X(own, .to = TO_HOST)   /* the first host-local file */                                                  \
+    X(fixed, .to = TO_HOST) /* why the VM can neither migrate live nor be saved */                           \
     X(blocker, .to = TO_HOST, .level = 8, .stored_as = "fixed") /* domain/blockers.h */                      \
-    X(unnamed, .to = TO_HOST)                                   /* it runs on a deleted file */              \
-    X(lacks, .to = TO_SHELL)                                    /* what is missing */                        \
-    X(feature, .to = TO_HOST, .level = 7)                       /* it is one of domain/features.h */         \
-    X(needs, .to = TO_SHELL)                                    /* marks the output as complete */           \
-    /* `disks`, and each action that may change the definition. */                                           \
+    X(unnamed, .to = TO_HOST)                                   /* the VM runs on a deleted file */          \
+    X(lacks, .to = TO_SHELL)                                    /* the resource that the host lacks */       \
+    X(feature, .to = TO_HOST, .level = 7) /* the host lacks a feature of domain/features.h */                \
+    X(needs, .to = TO_SHELL)              /* marks the output as complete */                                 \
+    /* Results of `disks`, and of each action that may change the definition. */                             \
     X(image, .to = TO_DEFINITION, .stored_as = "disk")                                                       \
     X(below, .to = TO_DEFINITION)    /* a backing file */                                                    \
     X(shared, .to = TO_DEFINITION)   /* a <shareable/> disk */                                               \

@@ -44,7 +44,7 @@ struct domain_need {
 struct domain_needs {
     struct domain_need *v; /* owned */
     size_t n;
-    const char *fixed;   /* why the VM can neither move live nor be saved; NULL: it can */
+    const char *fixed;   /* why the VM cannot be live-migrated or saved, or NULL */
     const char *blocker; /* another such reason, from blockers.h */
 };
 

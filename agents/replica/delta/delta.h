@@ -3,8 +3,8 @@
  * points.
  *
  * The same format is used in the source's spool, on the network, and at the target until the delta is
- * applied; docs/formats.md describes it. Each record has a checksum, and the trailer has a checksum of
- * them all. Applying a delta twice is harmless.
+ * applied; docs/dev/data-formats.md describes it. Each record has a checksum, and the trailer has a checksum
+ * of them all. Applying a delta twice is harmless.
  *
  * A large delta is split into several files, called parts. They must be applied in order, because a later
  * part may hold newer contents of the same block. The replica is consistent only after the last part.

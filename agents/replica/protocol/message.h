@@ -1,5 +1,6 @@
 /*
- * message.h - encodes, parses and validates the messages between sites (docs/formats.md). Does no I/O.
+ * message.h - encodes, parses and validates the messages between sites (docs/dev/data-formats.md). Does no
+ * I/O.
  *
  * Received data is untrusted until it is validated here, because names and UUIDs become parts of paths.
  * Unknown members are ignored, because a newer version may have sent them.

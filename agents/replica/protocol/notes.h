@@ -1,6 +1,6 @@
 /*
- * notes.h - small JSON status files of a replica (docs/formats.md). The replica site records the last boot
- * test and the primary site's last report. The primary site records replication statistics.
+ * notes.h - small JSON status files of a replica (docs/dev/data-formats.md). The replica site records the
+ * last boot test and the primary site's last report. The primary site records replication statistics.
  */
 #ifndef CLUSTERD_REPLICA_NOTES_H
 #define CLUSTERD_REPLICA_NOTES_H
@@ -50,8 +50,8 @@ struct json_object *last_word_json(const struct last_word *w);
 /* ---- statistics ---- */
 
 /*
- * Statistics of a VM's replication. They are stored as `state.json` in the VM's spool (docs/formats.md),
- * which `clusterctl replica list` reads on any node.
+ * Statistics of a VM's replication. They are stored as `state.json` in the VM's spool
+ * (docs/dev/data-formats.md), which `clusterctl replica list` reads on any node.
  */
 
 struct figures {

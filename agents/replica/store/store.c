@@ -297,7 +297,7 @@ void store_drop_layer(struct store *s, unsigned i)
     h->layer[h->layers] = NULL;
 }
 
-/* ---- reading replica.json (see docs/formats.md) ---- */
+/* ---- reading replica.json (see docs/dev/data-formats.md) ---- */
 
 static uint64_t number(struct json_object *o, const char *name)
 {

@@ -1,5 +1,5 @@
 /*
- * balance.c - finds the live migration that removes the most waiting time (REQ-P6).
+ * balance.c - finds the live migration that removes the most waiting time (REQ-P2).
  *
  * Gains and costs are in the same unit, CPU seconds that VMs wait. Uneven load alone does not justify a move.
  */

@@ -1,5 +1,5 @@
 /*
- * power.c - decides when to power a node off to save energy, and when to wake it (REQ-P7). op/sleep.c
+ * power.c - decides when to power a node off to save energy, and when to wake it (REQ-P3). op/sleep.c
  * carries out these decisions.
  *
  * The nodes that stay on must keep quorum and enough memory and CPU after optimize_spare_nodes() further

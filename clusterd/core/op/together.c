@@ -1,5 +1,5 @@
 /*
- * together.c - migrates all VMs of a 'together' rule as one operation (REQ-P3).
+ * together.c - migrates all VMs of a 'together' rule as one operation (REQ-P4).
  *
  * Each running VM gets its own live or quick migration, called a "part"; stopped VMs only get a new owner.
  * The command is accepted or refused for the whole group. If parts fail repeatedly, the VMs that have
