@@ -18,9 +18,7 @@ XML = """<domain type='{kind}'>
     <type arch='x86_64' machine='pc'>hvm</type>
     <kernel>{at}/{name}/vmlinuz</kernel>
     <initrd>{at}/{name}/initrd</initrd>
-    <cmdline>quiet console=ttyS0 no_timer_check panic=5 mitigations=off nokaslr rodata=off apparmor=0 \
-cryptomgr.notests lab_name={name} lab_address={address}/{prefix} lab_collector={collector} lab_port={port} \
-lab_dirty=0 lab_disks=1 lab_pace={pace}</cmdline>
+    <cmdline>{cmdline}</cmdline>
   </os>
   <features><acpi/></features>
   <cpu mode='custom' match='exact' check='none'><model fallback='forbid'>{cpu}</model></cpu>
@@ -58,9 +56,14 @@ class Guest:
                                  self.socket], hosts.dir / "collector.log")
         wait_until("the collector listens", self.socket.exists)
 
-    def copy_to(self, host, volume, devices="", needs=()):
-        """Its files: to the VOLUME, and its definition to /root/NAME of the HOST. DEVICES: more XML. NEEDS: programs,
-        which come with SCSI drivers and a shell."""
+    def _cmdline(self):
+        return ("quiet console=ttyS0 no_timer_check panic=5 mitigations=off nokaslr rodata=off apparmor=0 "
+                f"cryptomgr.notests lab_name={self.name} lab_address={self.address}/{net.PREFIX} "
+                f"lab_collector={net.COLLECTOR} lab_port={net.COLLECTOR_PORT} lab_dirty=0 lab_disks=1 "
+                f"lab_pace={self.pace}")
+
+    def _create_files(self, needs=()):
+        """Returns the directory with its kernel, initramfs and disk."""
         folder = self.hosts.dir / self.name
         folder.mkdir()
         guest.CACHE.mkdir(parents=True, exist_ok=True)
@@ -69,15 +72,33 @@ class Guest:
             programs.append(folder / "initrd", needs, "", scsi=True)
         run("cp", guest.kernel() / "vmlinuz", folder)
         run("truncate", "-s", f"{guest.DISK_MIB}M", folder / "disk.raw")
+        return folder
+
+    def _copy_files(self, host, volume):
+        host.copy([self.hosts.dir / self.name])
+        host.run(f"cp -r /root/{self.name} {volume}/", deadline_s=300)
+
+    def copy_to(self, host, volume, devices="", needs=()):
+        """Its files: to the VOLUME, and its definition to /root/NAME of the HOST. DEVICES: more XML. NEEDS: programs,
+        which come with SCSI drivers and a shell."""
+        folder = self._create_files(needs)
         file = f"file='{self.at}/{self.name}/disk.raw'"
         kvm = host.run("test -e /dev/kvm", check=False).returncode == 0
         (folder / f"{self.name}.xml").write_text(XML.format(
             name=self.name, at=self.at, kind="kvm" if kvm else "qemu", cpu="qemu64" if kvm else "Nehalem",
             type="block" if self.disk else "file", source=f"dev='{self.disk}'" if self.disk else file,
-            devices=devices, address=self.address, prefix=net.PREFIX, collector=net.COLLECTOR,
-            port=net.COLLECTOR_PORT, pace=self.pace, odd=ODD if self.odd and not kvm else ""), encoding="ascii")
-        host.copy([folder])
-        host.run(f"cp -r /root/{self.name} {volume}/", deadline_s=300)
+            devices=devices, cmdline=self._cmdline(), odd=ODD if self.odd and not kvm else ""), encoding="ascii")
+        self._copy_files(host, volume)
+
+    def virt_install(self, host, volume):
+        """Like copy_to(), but virt-install writes the definition, with its defaults for a Debian guest."""
+        self._create_files()
+        self._copy_files(host, volume)
+        at = f"{volume}/{self.name}"
+        host.run(f"virt-install --name {self.name} --memory 160 --vcpus 1 --import --osinfo debian11 "
+                 f"--disk {at}/disk.raw,format=raw --network bridge=br0 "
+                 f"--boot 'kernel={at}/vmlinuz,initrd={at}/initrd,kernel_args=\"{self._cmdline()}\"' "
+                 f"--print-xml >/root/{self.name}/{self.name}.xml", deadline_s=1200)
 
     def evidence(self):
         return ask(self.socket, {"guest": self.name, "since": None})

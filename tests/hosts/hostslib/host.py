@@ -157,6 +157,7 @@ class Container(Host):
 OWN_DISK = "256M"  # an empty one, /dev/vdb
 # QEMU 7.2's emulation of this instruction can corrupt the flags register, and Debian 13's kernel then panics.
 NO_CMPXCHG16B = "clearcpuid=cx16"
+DEFAULT_CPU = "max,la57=off"
 
 
 class Machine(Host):
@@ -170,17 +171,24 @@ class Machine(Host):
         self.hosts.network.ip("tuntap", "add", self.name, "mode", "tap")
         self.hosts.network.ip("link", "set", self.name, "master", net.BRIDGE, "up")
 
+    def _kernel_options(self, model):
+        options = [f"systemd.mask={unit}" for unit in model.get("masked", [])]
+        # Without this instruction, libvirt offers no 64-bit CPU model for KVM. Debian 12's kernel can keep it.
+        keeps_cmpxchg16b = "cpu" in model and self.hosts.release == "bookworm"
+        return " ".join(options if keeps_cmpxchg16b else [*options, NO_CMPXCHG16B])
+
     def command(self):
+        model = self.hosts.models.get(self.name, {})
         memory = 1024 if self.name == "storage" else 1536
         cpus, apparmor = (1, 0) if self.hosts.lean else (2, 1)
         mac = f"02:77:00:00:00:{self.number:02x}"
         return ["qemu-system-x86_64", "-name", self.name, "-accel", "tcg,thread=multi,tb-size=256",
-                "-cpu", "max,la57=off", "-smp", cpus, "-m", memory,
+                "-cpu", model.get("cpu", DEFAULT_CPU), "-smp", cpus, "-m", memory,
                 "-nodefaults", "-no-user-config", "-display", "none",
                 "-kernel", self.hosts.image / "vmlinuz", "-initrd", self.hosts.image / "initrd.img",
                 "-append", "root=/dev/vda rw console=ttyS0 net.ifnames=0 no_timer_check mitigations=off "
                            "systemd.default_timeout_start_sec=900 systemd.show_status=0 "
-                           f"{NO_CMPXCHG16B} apparmor={apparmor} "
+                           f"{self._kernel_options(model)} apparmor={apparmor} "
                            f"host={self.name},{self.address}/{net.PREFIX}",
                 "-drive", f"file={self.dir / 'disk.qcow2'},if=virtio,cache=unsafe",
                 "-drive", f"file={self.dir / 'own.raw'},if=virtio,format=raw,cache=unsafe",

@@ -36,16 +36,20 @@ class Hosts:
         self.release, self.agent = DEFAULT_RELEASE, self.dir / "agent"
         self.network = net.Network(self.id)
         self.cgroup, self.outside = Cgroup(self.id), Cgroup(f"{self.id}/outside")
-        self.hosts, self.lean = [], False
+        self.hosts, self.lean, self.models = [], False, {}
         if (self.dir / "hosts.json").exists():
-            self._configure(json.loads((self.dir / "hosts.json").read_text(encoding="ascii")))
+            self._configure(self._settings())
 
     @property
     def image(self):
         return pathlib.Path(os.environ.get("HOSTS_IMAGE", f"/var/cache/clusterd-hosts-{self.release}"))
 
+    def _settings(self):
+        return json.loads((self.dir / "hosts.json").read_text(encoding="ascii"))
+
     def _configure(self, settings):
         self.release, self.lean = settings["release"], settings.get("lean", False)
+        self.models = settings.get("models") or {}
         kind = Machine if settings["machines"] else Container
         self.hosts = [kind(self, f"node{number}", number) for number in range(1, settings["nodes"] + 1)]
         if settings["storage"]:
@@ -64,9 +68,10 @@ class Hosts:
                 raise LabError(f"no host '{name}'; there are {', '.join(known)}")
         return [known[name] for name in names] or self.hosts
 
-    def up(self, nodes, machines, storage, release=DEFAULT_RELEASE, lean=False):
+    def up(self, nodes, machines, storage, release=DEFAULT_RELEASE, lean=False, models=None):
         """LEAN: machines have one CPU and no AppArmor, which makes them much cheaper to emulate. STORAGE: whether
-        there is such a host; "machine" makes it one also among containers."""
+        there is such a host; "machine" makes it one also among containers. MODELS: for each machine's name, its "cpu"
+        (QEMU's -cpu) and the systemd units that are "masked" from its first boot; both are optional."""
         if self.dir.exists() or self.network.path.exists():
             raise LabError(f"there are hosts '{self.name}' already, or something of them was left (hosts down)")
         if not 1 <= nodes <= NODES_MAX:
@@ -74,7 +79,8 @@ class Hosts:
         self.release = release
         self._provide_image(machines or storage == "machine")
         (self.dir / "shared").mkdir(parents=True)
-        self._keep({"nodes": nodes, "machines": machines, "storage": storage, "release": release, "lean": lean})
+        self._keep({"nodes": nodes, "machines": machines, "storage": storage, "release": release, "lean": lean,
+                    "models": models})
         self.cgroup.create()
         self.outside.create()
         self.network.create(0)
@@ -85,13 +91,18 @@ class Hosts:
 
     def add(self):
         """One more; returns it."""
-        settings = json.loads((self.dir / "hosts.json").read_text(encoding="ascii"))
+        settings = self._settings()
         if settings["nodes"] == NODES_MAX:
             raise LabError(f"there are {NODES_MAX} hosts already")
         self._keep({**settings, "nodes": settings["nodes"] + 1})
         new = self.host(f"node{settings['nodes'] + 1}")
         self._boot([new])
         return new
+
+    def set_cpu(self, name, cpu):
+        """The machine has this CPU from its next power-on."""
+        model = {**self.models.get(name, {}), "cpu": cpu}
+        self._keep({**self._settings(), "models": {**self.models, name: model}})
 
     def _keep(self, settings):
         (self.dir / "hosts.json").write_text(json.dumps(settings), encoding="ascii")

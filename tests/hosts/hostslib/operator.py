@@ -36,6 +36,7 @@ class Operator:
     TOKEN_MS = 5000  # corosync's token timeout on whole machines
     HEARTBEAT_MS = 500  # clusterd's heartbeat interval on whole machines; its timeouts are multiples of this
     LEAN = False  # see Hosts.up()
+    MODELS = None  # likewise
     STEPS = []
 
     def __init__(self, hosts, machines):
@@ -66,7 +67,7 @@ class Operator:
 
     def up(self, release):
         """By default, two machines and the host 'storage'."""
-        self.hosts.up(2, True, True, release, self.LEAN)
+        self.hosts.up(2, True, True, release, self.LEAN, self.MODELS)
 
     def main(self, description):
         """The command line of a test that runs STEPS."""
