@@ -1,7 +1,7 @@
 /*
  * cli.h - clusterctl: reads the command line, and runs the command that it names.
  *
- * What a command is, with its arguments, options and help, stands in commands/table.c. Each file in cmd/ has
+ * What a command is, with its arguments, options and help, stands in commands/table*.c. Each file in cmd/ has
  * what is done for one group of them. Such a function gets its arguments checked against the table, talks to
  * clusterd through client.h, and answers with an exit status (rc.h).
  */
@@ -30,7 +30,7 @@ struct cli {
     struct client *client;
 };
 
-/* What is done for a command of commands/table.c. */
+/* What is done for a command of commands/table*.c. */
 struct cli_handler {
     const char *name;
     int (*run)(struct cli *c); /* returns 0 or a code of rc.h, printed already */

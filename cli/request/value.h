@@ -1,5 +1,5 @@
 /*
- * value.h - reads the values on the command line according to their types in commands/table.c.
+ * value.h - reads the values on the command line according to their types in commands/table*.c.
  */
 #ifndef CLI_VALUE_H
 #define CLI_VALUE_H

@@ -1,12 +1,12 @@
 /*
- * commands.h - each command of clusterctl and each request that clusterd takes, described once (table.c).
+ * commands.h - each command of clusterctl and each request that clusterd takes, described once (table.h).
  *
  * From its row come the command's parsing, usage, help, completion and section of the manual page (cli/),
  * and the check of the request that arrives at the daemon (service/request_check.c).
  *
  * To add a command, say `volume grow VOLUME --by MIB`:
  *
- * 1. Its row in table.c, among those of its group:
+ * 1. Its row in table_storage.c, among those of its group:
  *
  *        {.name = "volume grow",
  *         .summary = "make a volume larger",

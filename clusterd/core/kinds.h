@@ -10,7 +10,7 @@
  * 1. core/op/grow.c: what its command is refused for, what it begins and its next step, in one driver
  *    (op/op.h). A row in OP_LIST below names the driver.
  * 2. Its command: a new kind of event at the end of EVENT_LIST (core/event.h), which the driver names,
- *    and a row in commands/table.c. commands/commands.h says what else a command needs.
+ *    and a row in commands/table*.c. commands/commands.h says what else a command needs.
  * 3. What a node does for it is a job. If none of JOB_LIST does that, it gets a row: core_apply holds
  *    the job to what the row says of the VM's claims, the shell starts the agent with the row's action.
  * 4. agents/grow.c does it. agents/vm/vm.h declares its function, a row in agents/VirtualMachine.c names it.

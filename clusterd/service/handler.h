@@ -24,7 +24,7 @@ struct call {
     struct json_object *disks;   /* only in a trial: its keys include the disks of all VMs */
 };
 
-/* What is done for a command of commands/table.c. */
+/* What is done for a command of commands/table*.c. */
 struct handler {
     const char *name;
     enum event_kind kind; /* EV_NONE: a query */

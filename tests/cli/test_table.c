@@ -44,14 +44,14 @@ static void each_handler_has_its_row(void **unused)
             const struct command *m = command_find(h->name);
 
             if (m == NULL || m->summary == NULL || cli_handler_find(h->name) != h) {
-                fail_msg("clusterctl's handler of '%s' has no row of its own in commands/table.c", h->name);
+                fail_msg("clusterctl's handler of '%s' has no row of its own in commands/table*.c", h->name);
             }
         }
     }
     for (const struct handler *const *list = handlers; *list != NULL; list++) {
         for (const struct handler *h = *list; h->name != NULL; h++) {
             if (command_find(h->name) == NULL || handler_find(h->name) != h) {
-                fail_msg("clusterd's handler of '%s' has no row of its own in commands/table.c", h->name);
+                fail_msg("clusterd's handler of '%s' has no row of its own in commands/table*.c", h->name);
             }
         }
     }
@@ -140,7 +140,7 @@ static void check_field(const struct object_type *type, const struct field *f)
     assert_true((f->use & IN_JSON) == 0 || f->storage != STORED_NOT);
     assert_true(f->use == 0 || field_name(f) != NULL);
     if (f->arg.key != NULL && command_key(command_find(command), f->arg.key) != &f->arg) {
-        fail_msg("'%s' lacks '%s': see .fields in commands/table.c", command, f->arg.key);
+        fail_msg("'%s' lacks '%s': see .fields in commands/table*.c", command, f->arg.key);
     }
     if ((f->use & IN_EVENT) != 0 && (f->arg.key == NULL || !is_carried(f))) {
         fail_msg("'%s' of '%s' lacks its key or its max, or its type does not fit its member", field_name(f),

@@ -1,5 +1,5 @@
 /*
- * argument.h - an argument of a command, as commands/table.c and the field tables describe it.
+ * argument.h - an argument of a command, as commands/table*.c and the field tables describe it.
  */
 #ifndef CLUSTERD_CORE_OBJECTS_ARGUMENT_H
 #define CLUSTERD_CORE_OBJECTS_ARGUMENT_H
@@ -59,7 +59,7 @@ struct command_arg {
     bool among;          /* the option's value is also inserted, in order, among the positionals */
     unsigned needed;     /* enum arg_needed */
     bool secret;         /* only root may send this argument */
-    /* If set, this entry of commands/table.c stands for all arguments in the type's field table (field.h). */
+    /* If set, this entry of a command stands for all arguments in the type's field table (field.h). */
     const struct object_type *fields;
 };
 

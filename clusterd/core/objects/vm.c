@@ -350,7 +350,7 @@ static const struct field vm_fields[] = {
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 
-/* The replica's arguments are in commands/table.c, because `replica add` and `replica set` describe them
+/* The replica's arguments are in table_replica.c, because `replica add` and `replica set` describe them
  * differently. */
 static const struct field replica_fields[] = {
     {MEMBER(vm_replica, site), .use = IN_JSON | IN_CONFIG, .name = "site"},

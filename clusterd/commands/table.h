@@ -1,0 +1,48 @@
+/*
+ * table.h - the rows of each command group. There is one file for each topic of `clusterctl --help`.
+ *
+ * The rows are formatted by hand: an argument's members go on one line, and a long help text on the next.
+ */
+#ifndef CLUSTERD_COMMANDS_TABLE_H
+#define CLUSTERD_COMMANDS_TABLE_H
+
+#include "commands/commands.h"
+
+/* table_status.c */
+extern const struct command status_commands[];
+extern const struct command explain_commands[];
+extern const struct command events_commands[];
+extern const struct command ops_commands[];
+extern const struct command validate_commands[];
+
+/* table_vm.c */
+extern const struct command vm_commands[];
+extern const struct command rule_commands[];
+extern const struct command load_commands[];
+
+/* table_node.c */
+extern const struct command node_commands[];
+extern const struct command update_commands[];
+extern const struct command fence_commands[];
+extern const struct command quorum_group_commands[];
+extern const struct command quorum_commands[];
+extern const struct command arm_commands[];
+
+/* table_storage.c */
+extern const struct command volume_commands[];
+extern const struct command network_commands[];
+
+/* table_replica.c */
+extern const struct command site_commands[];
+extern const struct command replica_commands[];
+
+/* table_monitoring.c */
+extern const struct command alert_commands[];
+extern const struct command metrics_commands[];
+
+/* table_setup.c */
+extern const struct command cluster_commands[];
+extern const struct command option_commands[];
+extern const struct command config_commands[];
+
+#endif

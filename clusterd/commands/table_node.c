@@ -1,0 +1,265 @@
+/* table_node.c - the commands for nodes, fencing and quorum. */
+#include "commands/table.h"
+
+#include "core/objects/field.h"
+
+/* clang-format off */
+
+const struct command node_commands[] = {
+    {.name = "node list", .look = true, .summary = "list the nodes"},
+    {.name = "node show", .look = true,
+     .summary = "show details of a node",
+     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
+    {.name = "node drain",
+     .summary = "move all VMs off nodes, for maintenance",
+     .details = "Running VMs are live-migrated. Quick migration (save and restore) is used if live migration "
+                "is not possible, or if the VM's priority is at or below the cluster option quick_priority. "
+                "Stopped VMs are assigned to another node. The node accepts no VMs until you resume it "
+                "(`clusterctl node resume NODE`).\n\n"
+                "VMs that cannot be moved stay on the node and are listed, and the exit status is 1. Run the "
+                "command again to retry. See docs/maintenance.md.",
+     .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true, .key = "node", .needed = ALWAYS},
+             {.option = "live", .help = "use live migration for all VMs"},
+             {.option = "quick", .help = "use quick migration for all VMs"},
+             {.option = "by", .value = "DURATION", .type = ARG_DURATION, .key = "by_ms",
+              .help = "finish within this time, such as 10m. If live migration would take too long, some VMs "
+                      "(as few as possible) are quick-migrated instead; with --blocked shutdown, they are "
+                      "shut down"},
+             {.option = "blocked", .value = "HOW", .type = ARG_WORD, .choices = "wait|quick|shutdown",
+              .key = "blocked",
+              .help = "what to do with a VM that cannot be migrated normally: leave it on the node (wait, "
+                      "the default), use quick migration (quick), or shut it down and start it on another "
+                      "node (shutdown)"},
+             {.option = "until-boot",
+              .help = "use before a host reboot: the node resumes automatically after it boots, unless it "
+                      "was already drained. If you add --blocked shutdown, VMs that have not moved in time "
+                      "are shut down"},
+             {.option = "at", .value = "TIME", .type = ARG_FUTURE, .key = "at_ms",
+              .help = "start at this time, such as 22:00 or 'Sat 22:00', and return immediately"},
+             {.option = "dry-run", .help = "only show where each VM would go"},
+             /* set by --live, --quick and --until-boot: */
+             {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
+             {.key = "until", .type = ARG_WORD, .choices = "boot"}}},
+    {.name = "node resume",
+     .summary = "allow drained nodes to run VMs again",
+     .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true, .key = "node", .needed = ALWAYS},
+             {.option = "failback", .value = "WHEN", .type = ARG_WORD, .choices = "now|later|no",
+              .key = "failback",
+              .help = "when to move back the VMs that the drain moved away: now, later (in the hours set by "
+                      "the cluster option quiet_hours), or no (the default)"}}},
+    {.name = "node sleep",
+     .summary = "empty a node and power it off until it is needed",
+     .details = "The cluster option power_saving must be ask or auto. The command is refused if the other "
+                "nodes could not survive a further failure. It returns when the node is empty. See "
+                "docs/load.md.",
+     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
+    {.name = "node wake",
+     .summary = "power a sleeping node on",
+     .details = "Waits up to 15 minutes for the node to join. The cluster puts a node to sleep automatically "
+                "only after it has been woken once.",
+     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
+    {.name = "node set",
+     .summary = "change a node's settings",
+     .details = "migration=off disables live migration to and from the node. VMs that can be saved use quick "
+                "migration (save, then restore on the target node) instead. migration=auto is the default.\n\n"
+                "wake=MAC wakes the sleeping node by Wake-on-LAN. wake=fence, the default, uses its fence "
+                "devices.\n\n"
+                "default_volume=VOLUME overrides that cluster option for VMs that are imported to the node or "
+                "restored on it. default_volume=none removes the override.",
+     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
+             {.word = "KEY=VALUE…", .type = ARG_PAIRS, .many = true, .key = "set", .needed = ALWAYS}}},
+    {.name = "node add",
+     .summary = "add a node to the cluster; you then set up its host manually",
+     .details = "Every node adds NODE to its corosync.conf, and NODE becomes a member without a vote. Then "
+                "copy corosync.conf and authkey to the new host, restart corosync on it and start clusterd. "
+                "The node gets its vote when it is up to date. `clusterctl cluster join HOST` does all of "
+                "this over SSH.\n\n"
+                "Only one node can be added or removed at a time. All members must be online, because a node "
+                "with an outdated corosync.conf prevents a stable membership. Remove a dead node before you "
+                "add its replacement.\n\n"
+                "To change a node's address, remove the node and add it again.",
+     .arg = {{.word = "NODE", .type = ARG_NAME, .key = "node", .needed = ALWAYS},
+             {.option = "address", .value = "ADDRESS", .type = ARG_TEXT, .key = "address", .needed = ALWAYS,
+              .help = "the node's IP addresses for corosync, one per link, separated by commas"},
+             {.option = "id", .value = "N", .type = ARG_NUMBER, .key = "id",
+              .help = "corosync nodeid, 1 to 64 (default: the lowest that was never used)"}}},
+    {.name = "node remove",
+     .summary = "remove a node from the cluster permanently",
+     .details = "An online node must be drained first, and a lost node must be fenced. The command is "
+                "refused while a VM may still be running on the node.\n\n"
+                "The node loses its vote, moves its copy of the cluster database (journal) to "
+                "/var/lib/clusterd/aside and stops corosync. Fence devices that serve no other node are "
+                "removed too. The node is deleted from every corosync.conf once all members are online, "
+                "because differing node lists prevent a stable membership. Asks for confirmation.",
+     .arg = {{.word = "NODE", .type = ARG_ANY_NODE, .key = "node", .needed = ALWAYS}}},
+    {.name = "node fence",
+     .summary = "power off a node through its fence device",
+     .details = "The node's VMs stop without a shutdown. They restart on other nodes once the fence device "
+                "confirms that the node is off. Asks for confirmation.",
+     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS}}},
+    {.name = "node confirm-down",
+     .summary = "confirm manually that a lost node is powered off",
+     .details = "Use this for a lost node that cannot be fenced. Check the machine first: if it is still "
+                "running, its VMs will run twice and can corrupt their disks. The command is always refused "
+                "while the node is in the corosync membership. Without --force, it is also refused while the "
+                "node writes to the witness, or a fence device reports that it is on. Asks for confirmation.",
+     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
+             {.option = "force", .key = "force",
+              .help = "skip the checks that the node is off: do not query its fence devices, and ignore its "
+                      "heartbeat on the witness"}}},
+    {.name = NULL},
+};
+
+const struct command update_commands[] = {
+    {.name = "update",
+     .summary = "update the hosts one at a time, and stop if a check fails",
+     .details = "Prints a plan. Then each host is drained, updated with apt, rebooted if necessary, checked and "
+                "resumed. The default is all nodes. The update continues if you close the terminal.\n\n"
+                "If a check fails, the exit status is 1, and no further host is touched. See docs/updates.md.",
+     .arg = {{.word = "NODE…", .type = ARG_NODE, .many = true},
+             {.option = "run", .value = "PROGRAM", .type = ARG_PATH, .key = "program",
+              .help = "run this program as root on each drained host, instead of apt"},
+             {.option = "reboot", .value = "WHEN", .type = ARG_WORD, .choices = "auto|always|never",
+              .key = "reboot", .help = "auto (the default: if the update needs it), always or never"},
+             {.option = "settle", .value = "DURATION", .type = ARG_DURATION, .key = "settle_ms",
+              .help = "how long an updated host must stay healthy before it is resumed (default 2m)"},
+             {.option = "boot-timeout", .value = "DURATION", .type = ARG_DURATION, .key = "boot_ms",
+              .help = "how long to wait for a rebooting host (default 20m)"},
+             {.option = "blocked", .value = "HOW", .type = ARG_WORD, .choices = "wait|quick|shutdown",
+              .key = "blocked",
+              .help = "wait for you to move or stop the VMs that the plan lists as blocked (wait), shut "
+                      "those down (shutdown), or use quick migration if a live migration fails (quick)"},
+             {.option = "at", .value = "TIME", .type = ARG_FUTURE, .key = "at_ms",
+              .help = "start at this time, such as 'Sat 22:00', and return immediately"},
+             {.option = "until", .value = "TIME", .type = ARG_TEXT,
+              .help = "do not start a host that would not be finished by this time, such as 04:00"},
+             {.option = "dry-run", .help = "only show the plan; the next update installs the listed packages"},
+             {.key = "until_ms", .type = ARG_NUMBER},
+             /* taken from the plan: */
+             {.key = "nodes", .type = ARG_NODES},
+             {.key = "vms", .type = ARG_VMS},
+             {.key = "list", .type = ARG_NUMBER},
+             {.key = "planned_ms", .type = ARG_NUMBER},
+             {.key = "planned_moves", .type = ARG_NUMBER},
+             {.key = "planned_still_ms", .type = ARG_NUMBER}}},
+    {.name = NULL},
+};
+
+const struct command fence_commands[] = {
+    {.name = "fence list", .look = true,
+     .summary = "list the fence devices",
+     .details = "Only parameters that are known to be non-secret are shown with their values; all other "
+                "values appear as asterisks. `clusterctl config export` shows all values. In the source "
+                "tree, clusterd/common/secret.c lists the non-secret parameters.",
+     .arg = {{.key = "secrets", .secret = true}}},
+    {.name = "fence agents",
+     .summary = "list the fence agents that are installed on this host",
+     .details = "Use fence_ipmilan for BMCs with IPMI (iLO, iDRAC, XCC and most others), fence_redfish for "
+                "BMCs with Redfish, and fence_apc_snmp for APC switched PDUs. For hosts that are themselves "
+                "VMs, use fence_virsh or fence_vmware_rest.",
+     .local = true},
+    {.name = "fence describe",
+     .summary = "show the parameters of a fence agent",
+     .local = true,
+     .arg = {{.word = "AGENT", .type = ARG_TEXT, .needed = ON_LINE}}},
+    {.name = "fence add",
+     .summary = "add a fence device",
+     .details = "KEY=VALUE sets a parameter of the agent. `clusterctl fence agents` lists the agents, and "
+                "`clusterctl fence describe AGENT` lists an agent's parameters. The command checks the "
+                "parameters and then tests the device, like `clusterctl fence test`. The test is skipped "
+                "with --no-wait, --json or --xml.\n\n"
+                "clusterctl fence add ipmi1 --agent fence_ipmilan --nodes node1 ip=10.0.0.1 username=admin "
+                "lanplus=1 cipher=3 --from-file password=-\n\n"
+                "For fence_ipmilan, power_wait defaults to 0 instead of the agent's 2 seconds, because the "
+                "power state is verified. Without cipher=3, some BMCs take 15 seconds for each reply.\n\n"
+                "For a device that serves several nodes (a PDU, chassis or hypervisor), KEY.NODE=VALUE sets "
+                "KEY for one node, like pcmk_host_map in Pacemaker:\n\n"
+                "clusterctl fence add pdu1 --agent fence_apc_snmp --nodes node1,node2 --level 2 ip=10.0.0.9 "
+                "plug.node1=1 plug.node2=2\n\n"
+                "docs/fencing.md explains how to combine devices with --level, and fencing by SCSI "
+                "reservations (fence_scsi, fence_mpath).",
+     .arg = {{.word = "NAME", .type = ARG_NAME, .key = "fence", .needed = ALWAYS},
+             {.fields = &fence_type},
+             {.option = "from-file", .value = "KEY=FILE", .type = ARG_TEXT, .many = true,
+              .help = "read the value of KEY from FILE ('-': standard input); use this for passwords, "
+                      "because all users can see a command line"},
+             {.option = "replace", .key = "replace",
+              .help = "if a device of this name already exists, replace it in one step"},
+             {.option = "force", .help = "skip the check of the agent's parameters"}}},
+    {.name = "fence test",
+     .summary = "query a fence device for the power state of its nodes, without fencing",
+     .details = "The test fails if the query fails. It also fails if an online node is reported as off, "
+                "because the device would then fence the wrong machine. For SCSI reservations, it checks "
+                "that each node's key is registered on the disks.\n\n"
+                "A device is used for a node only after it has reported ON while that node was online. It "
+                "then counts as verified. `clusterctl status` lists the devices that failed or are not "
+                "verified.",
+     .arg = {{.word = "NAME", .type = ARG_FENCE, .key = "fence", .needed = ALWAYS}}},
+    {.name = "fence remove",
+     .summary = "remove a fence device",
+     .details = "Asks for confirmation.",
+     .arg = {{.word = "NAME", .type = ARG_FENCE, .key = "fence", .needed = ALWAYS}}},
+    {.name = NULL},
+};
+
+const struct command quorum_group_commands[] = {
+    {.name = "quorum force",
+     .summary = "force quorum when too few nodes remain",
+     .details = "Run this on a surviving node. All absent nodes are evicted and lose their votes. "
+                "Configuration changes stored only on them are lost. Follow the procedure in "
+                "docs/troubleshooting.md.\n\n"
+                "Power off all absent nodes first. The command watches the shared storage for 6 s, and is "
+                "refused if an absent node shows signs of running. You then type each node's name to confirm "
+                "that it is off; --yes confirms all of them.\n\n"
+                "The cluster then queries the evicted nodes' fence devices. If a node is reported as on, no "
+                "VM starts until it is fenced. If no device answers, the cluster trusts your confirmation "
+                "and starts the VMs.\n\n"
+                "Boot an evicted node only when it can reach the survivors, or after deleting its copy of "
+                "the cluster state (journal). Otherwise the evicted nodes could form a separate quorum "
+                "(split brain).",
+     .arg = {{.key = "nodes", .type = ARG_MEMBERS, .needed = IN_REQUEST},
+             {.key = "alive", .type = ARG_MEMBERS},
+             {.option = "force",
+              .help = "also evict nodes that still seem to be running; no VM starts until they are fenced or "
+                      "confirmed down"}}},
+    {.name = "quorum witness",
+     .summary = "show, add or remove the disk witness",
+     .details = "A witness is a small disk that has a vote. It is either a sparse file of at most 1 GiB on a "
+                "volume, or a whole LUN. A LUN must have the same path below /dev on all nodes. The storage "
+                "must be independent of the nodes; a disk that is detected as local to a node is refused.\n\n"
+                "With a witness, either node of a two-node cluster keeps quorum when the other fails. The "
+                "witness stores a copy of the cluster state, so one node can also start alone after a power "
+                "failure. While the number of voting nodes is odd, the witness is on standby and has no "
+                "vote. If the witness fails, only its vote is lost.\n\n"
+                "'add' waits until the witness has its vote, or reports why it has none. 'remove' is refused "
+                "while the vote is needed for quorum. See docs/quorum.md.",
+     .local = true,
+     .arg = {{.word = "[add|remove]", .type = ARG_WORD, .choices = "add|remove"},
+             {.word = "[VOLUME|DEVICE]", .type = ARG_VOLUME}}},
+    {.name = NULL},
+};
+
+const struct command quorum_commands[] = {
+    {.name = "quorum", .look = true,
+     .summary = "show the votes, and which failures the quorum can survive"},
+    {.name = NULL},
+};
+
+const struct command arm_commands[] = {
+    {.name = "disarm",
+     .summary = "pause high availability: no automatic fencing, recovery or restarts",
+     .details = "Use this during work on the network, the power supply or the cluster software. Manual "
+                "commands still work. The command is refused while a node is unclean (lost but not yet "
+                "fenced). Running it again can only extend the pause.\n\n"
+                "A node that is lost during the pause is fenced when the pause ends, unless it has rejoined "
+                "or you have confirmed that it is off. A node that loses quorum still stops its VMs within "
+                "no_quorum_timeout_ms.",
+     .arg = {{.option = "for", .value = "DURATION", .type = ARG_DURATION, .key = "for_ms",
+              .help = "resume high availability automatically after this time: a number with s, m, h or d, "
+                      "at most 30d"}}},
+    {.name = "arm",
+     .summary = "resume high availability",
+     .details = "When high availability resumes, the cluster fences nodes that were lost during the pause "
+                "and recovers failed VMs."},
+    {.name = NULL},
+};

@@ -1,0 +1,112 @@
+/* table_status.c - the commands for status and diagnosis. */
+#include "commands/table.h"
+
+/* clang-format off */
+
+const struct command status_commands[] = {
+    {.name = "status", .look = true,
+     .summary = "show the cluster: problems first, then nodes, VMs, volumes and operations",
+     .details = "The output is the same on every node. A node without quorum shows the last state that it "
+                "knew, and marks it as such.\n\n"
+                "Only the first 50 VMs with a problem are listed; the rest are counted. `clusterctl vm list` "
+                "shows all VMs, and `clusterctl explain vm VM` shows why a VM is waiting. "
+                "docs/troubleshooting.md explains each problem.",
+     .arg = {{.option = "watch", .help = "refresh every second until Ctrl-C"},
+             {.option = "changes",
+              .help = "with --json: print the status once, then each change as one JSON object per line, "
+                      "until interrupted"}}},
+    {.name = NULL},
+};
+
+const struct command explain_commands[] = {
+    {.name = "explain vm", .look = true,
+     .summary = "explain a VM's placement, which nodes can run it, and what it is waiting for",
+     .details = "Also lists the nodes where a start or an incoming migration of the VM failed in the last "
+                "ten minutes, with the reason. The cluster may still try these nodes.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.option = "where",
+              .help = "instead, rank all nodes for the VM, with the figures that decide (see docs/load.md)"}}},
+    {.name = "explain node", .look = true,
+     .summary = "explain what a node is doing, what it is waiting for, and what is waiting for the node",
+     .arg = {{.word = "NODE", .type = ARG_NODE, .key = "node", .needed = ALWAYS},
+             {.option = "if-lost",
+              .help = "instead, show where each VM would restart if the node failed, and how long it would "
+                      "be down"}}},
+    {.name = NULL},
+};
+
+const struct command events_commands[] = {
+    {.name = "events", .look = true,
+     .summary = "show the audit trail: commands, decisions, their reasons and results",
+     .details = "Shows the latest 500 matching events. With --since, all matches are shown. With --json, "
+                "each event is one JSON object per line.\n\n"
+                "--recoveries shows at least the latest 10 recoveries, including those after a VM crash or a "
+                "loss of quorum. Each node shows only what happened while it was up. PLACEMENT is the time "
+                "from fencing until a node was chosen, including any wait for capacity. QUEUED is the wait "
+                "for other VMs to start (starts_per_node), and START is the time to start QEMU. TOTAL runs "
+                "from the loss of the node until QEMU was running, and GUEST BOOT from then until the guest "
+                "agent answered.",
+     .arg = {{.option = "recoveries", .key = "recoveries",
+              .help = "show recoveries instead: when each lost node was confirmed off, and how its VMs were "
+                      "restarted"},
+             {.option = "follow", .help = "keep printing new events until Ctrl-C"},
+             {.option = "since", .value = "T", .type = ARG_TIME, .key = "since_ms",
+              .help = "only events after T: 10m, 2h or 3d (ago), 08:00, yesterday, or '2026-01-31 14:00'"},
+             {.option = "vm", .value = "VM", .type = ARG_VM, .key = "vm",
+              .help = "only events about this VM"},
+             {.option = "node", .value = "NODE", .type = ARG_ANY_NODE, .key = "node",
+              .help = "only events about this node"},
+             {.option = "search", .value = "TEXT", .type = ARG_TEXT, .key = "search",
+              .help = "only events whose message, reason, kind, node or VM contains TEXT (case-insensitive)"},
+             {.key = "after_index", .type = ARG_NUMBER},
+             {.key = "before_index", .type = ARG_NUMBER},
+             {.key = "limit", .type = ARG_NUMBER}}},
+    {.name = NULL},
+};
+
+const struct command ops_commands[] = {
+    {.name = "ops list", .look = true,
+     .summary = "list the operations in progress",
+     .arg = {{.option = "all", .key = "all", .help = "also list recently finished operations"}}},
+    {.name = "ops wait",
+     .summary = "wait for operations to finish, and show their progress",
+     .details = "The exit status is the same as if the command that started the operation had waited for it.",
+     .local = true,
+     .arg = {{.word = "ID…|--all", .type = ARG_OP, .many = true},
+             {.option = "all", .help = "wait for all operations in progress"}}},
+    {.name = "ops cancel",
+     .summary = "cancel an operation as soon as it is safe",
+     .details = "A cancelled drain moves no more VMs. A cancelled start, shutdown, save, restore, migration "
+                "or copy is interrupted. If the current step cannot be interrupted safely, the command "
+                "prints the reason and when that step will time out.",
+     .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
+    {.name = "ops pause",
+     .summary = "pause a rolling update after its current step",
+     .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
+    {.name = "ops resume",
+     .summary = "continue a paused rolling update",
+     .arg = {{.word = "ID", .type = ARG_OP, .key = "op", .needed = ALWAYS}}},
+    {.name = NULL},
+};
+
+const struct command validate_commands[] = {
+    {.name = "validate",
+     .summary = "check hosts before setup, or check a running cluster",
+     .details = "Tests each host, the connections between the hosts, and the cluster. Each problem is "
+                "reported with its fix. Running VMs are not affected. The network test takes at most 6 s. "
+                "Each host sends 45 pings to every address of the other hosts, five of them at full MTU. It "
+                "also probes UDP port 5405 (unless corosync is running) and TCP ports 16514 and 49215.\n\n"
+                "Without HOST, all nodes of this cluster are tested, or only this host if it is not in a "
+                "cluster. Hosts outside the cluster are accessed as root over SSH.\n\n"
+                "The exit status is 1 if a test fails. Warnings do not change it. docs/validate.md describes "
+                "the tests.",
+     .local = true,
+     .arg = {{.word = "[HOST…]", .type = ARG_TEXT, .many = true},
+             {.option = "html", .value = "FILE", .type = ARG_PATH,
+              .help = "also write the report to FILE, as a self-contained HTML page"},
+             {.option = "timing",
+              .help = "check only the timeouts for failure detection and failover, and print each with its "
+                      "allowed range"},
+             {.option = "all", .help = "also print the tests that passed, and their findings"}}},
+    {.name = NULL},
+};

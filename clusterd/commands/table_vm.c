@@ -1,0 +1,290 @@
+/* table_vm.c - the commands for virtual machines. */
+#include "commands/table.h"
+
+#include "core/objects/field.h"
+
+/* clang-format off */
+
+const struct command vm_commands[] = {
+    {.name = "vm list", .look = true, .summary = "list the VMs"},
+    {.name = "vm show", .look = true,
+     .summary = "show a VM's details, settings and the reason for its placement",
+     .details = "The stored domain XML tracks changes to the running VM: attached devices, media, memory, "
+                "vCPUs, and disk images changed by a snapshot or `virsh blockcommit --pivot`. A change is "
+                "stored within a second, provided that the node has quorum. If the VM crashes before that, "
+                "it restarts with its previous definition.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.option = "domain", .key = "xml", .secret = true,
+              .help = "print only the domain XML; with --json or --xml, add the domain XML to the normal "
+                      "output"},
+             {.key = "brief", .type = ARG_FLAG}}}, /* omit "why", which is expensive to compute */
+    {.name = "vm add",
+     .summary = "put a VM under cluster control, from a domain XML file or from libvirt",
+     .details = "FILE is a libvirt domain XML, as printed by `virsh dumpxml --inactive VM` or `virt-install "
+                "--print-xml`; '-' reads standard input. With --from NODE, the VM is taken from that node's "
+                "libvirt, running or stopped. Its disks must be on shared volumes and use cache='none' or "
+                "'directsync'. With --storage, disks on NODE's local storage are first copied to that volume, "
+                "and the originals are kept. In that case, run the command on NODE.\n\n"
+                "A running VM keeps running. From then on only the cluster starts the VM, so its libvirt "
+                "definition and autostart flag are removed on every online host. An offline host that boots "
+                "with such a definition could start the VM a second time. Remove the definition on that host "
+                "first (`virsh undefine --keep-nvram --keep-tpm VM`).\n\n"
+                "The domain XML is adapted where the cluster requires it, and each change is printed. "
+                "virt-install may print two XML documents. If the disk is empty and the installation medium "
+                "exists, the first is used to install the guest. The second is used for normal starts. "
+                "docs/vms.md lists the adaptations.\n\n"
+                "With --from URI (qemu+ssh://HOST/system), the VM and its disks are migrated from a libvirt "
+                "host outside the cluster, live if the VM is running. The VM is then undefined on that host. "
+                "Disks that are already on a cluster volume are used in place. "
+                "Once it runs in the cluster, its old disks are deleted, unless another VM or image on that "
+                "host may use them. Disks that are kept are listed. If the migration fails, the VM stays on "
+                "that host.",
+     .arg = {{.word = "FILE|VM", .type = ARG_FILE, .key = "xml", .needed = ALWAYS},
+             {.option = "from", .value = "NODE|URI", .type = ARG_NODE,
+              .help = "add an existing libvirt VM (given by name or UUID) from NODE, or from a host outside "
+                      "the cluster at URI"},
+             {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
+              .help = "with --from: the volume for the VM's disks (default with a URI: default_volume of the "
+                      "node given with --to, or of the cluster)"},
+             {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
+              .help = "with --from URI: the target node (default: chosen by the cluster)"},
+             {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true, .key = "networks",
+              .help = "with --from URI: map networks or bridges of the source host (OLD) to those of the "
+                      "cluster (NEW)"},
+             {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
+              .help = "with --from: bandwidth limit, such as 100M (MiB/s), 1G or 800Mbit/s"},
+             {.option = "keep", .help = "with --from URI: keep the old disks on the source host"},
+             {.option = "name", .value = "NAME", .type = ARG_NAME, .key = "name",
+              .help = "use this name instead of the name in the domain XML"},
+             {.option = "priority", .value = "P", .type = ARG_WORD, .choices = "high|medium|low|none",
+              .help = "VMs with a higher priority are restarted and migrated first (default: medium); with "
+                      "'none', the VM is never restarted automatically"},
+             {.option = "host-cache",
+              .help = "allow cache modes that use the host's page cache; the VM cannot be live-migrated, and "
+                      "a host crash loses writes that the guest has not flushed"},
+             {.option = "start", .key = "start", .help = "start the VM after adding it"},
+             {.key = "from_uri", .type = ARG_TEXT}, /* set by --from */
+             {.key = "shared", .type = ARG_PAIRS}, /* source images that are already on a volume */
+             {.key = "saved", .type = ARG_NUMBER}, /* saved memory received from another site */
+             {.key = "images", .type = ARG_TEXT}, /* overlays that the operator confirmed */
+             {.key = "install", .type = ARG_FLAG}, /* the XML has both of virt-install's documents */
+             /* set by --priority and --host-cache: */
+             {.key = "set", .type = ARG_SETTINGS}}},
+    {.name = "vm remove",
+     .summary = "remove a stopped VM from the cluster",
+     .details = "The VM's domain XML and settings are deleted. Its disks are kept. To keep the domain XML, "
+                "save it first (`clusterctl vm show --domain VM`). Asks for confirmation.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
+    {.name = "vm set",
+     .summary = "change a VM's settings, memory size or number of vCPUs",
+     .details = "If one change is refused, none is applied. `clusterctl vm show VM` shows the current "
+                "values.\n\n"
+                "Besides the keys below, memory=4G (or 4096M, or a number of MiB) and cpus=4 are accepted. "
+                "So is machine=cluster, which selects the newest version of the VM's machine type that all "
+                "nodes have. They change the domain XML, like `clusterctl vm edit`.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.word = "KEY=VALUE…", .type = ARG_SETTINGS, .many = true, .key = "set", .needed = ON_LINE}}},
+    {.name = "vm edit",
+     .summary = "edit a VM's domain XML, even while the VM is running",
+     .details = "Opens the domain XML in $VISUAL, $EDITOR or the system's default editor. The result is "
+                "checked and adapted as in `clusterctl vm add`.\n\n"
+                "Disks, media and network interfaces change immediately in a running VM, as do memory and "
+                "vCPUs up to the VM's maximum. Other changes are pending until the next cold start. The "
+                "command prints when each change takes effect, and `clusterctl vm show VM` lists the pending "
+                "changes.\n\n"
+                "Asks for confirmation if an existing disk gets a different image.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS},
+             {.option = "file", .value = "FILE", .type = ARG_FILE, .key = "xml", .needed = IN_REQUEST,
+              .help = "read the new domain XML from FILE instead of opening an editor ('-': standard input)"},
+             /* hash of the definition that was edited, to detect a concurrent change */
+             {.key = "was", .type = ARG_TEXT, .needed = IN_REQUEST}}},
+    {.name = "vm console",
+     .summary = "open a VM's serial console from any node",
+     .details = "Press Ctrl+] to exit. Requires virsh (package libvirt-clients) on this host.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.option = "force", .help = "disconnect an existing console session"}}},
+    {.name = "vm start",
+     .summary = "start VMs, or resume them from their saved state",
+     .details = "Asks for confirmation if a disk may not hold the VM's latest data. This happens if the "
+                "disk's file was replaced or modified while the VM was stopped. It also happens if the disk "
+                "is the backing file of a newer image or of another VM's disk.",
+     .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
+             {.option = "all", .help = "start all stopped VMs"},
+             {.key = "confirm_images", .type = ARG_FLAG}, /* the operator confirmed the disks */
+             {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
+              .help = "start on this node (default: chosen by the cluster)"},
+             {.option = "use-spare", .key = "use_spare",
+              .help = "start the VM even if it needs memory that is reserved for failover (cluster option "
+                      "spare_nodes)"},
+             {.option = "force", .key = "force",
+              .help = "start even though the replica site may have taken over the VM; you confirm that the "
+                      "VM is not running at that site"}}},
+    {.name = "vm stop",
+     .summary = "shut down VMs",
+     .details = "The guest is asked to shut down. If it does not do so within the VM setting "
+                "stop_timeout_ms, the VM is powered off.",
+     .arg = {{.word = "VM…|--all", .type = ARG_VM, .many = true, .key = "vm", .needed = IN_REQUEST},
+             {.option = "all",
+              .help = "stop all VMs that are running or should be running; a VM with an operation in "
+                      "progress is stopped after that operation"},
+             {.option = "force", .key = "force",
+              .help = "power off immediately and discard any saved state; asks for confirmation. If the VM "
+                      "is still using a deleted disk image, the data in that image is lost"},
+             {.option = "save", .key = "save",
+              .help = "save the VM's memory to its shared volume; the next start resumes from this saved "
+                      "state"}}},
+    {.name = "vm reset",
+     .summary = "reset a VM, like pressing its reset button",
+     .details = "Data that the guest has not written to disk is lost. Asks for confirmation.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
+    {.name = "vm migrate",
+     .summary = "move VMs to another node, or their disks to another volume",
+     .details = "A running VM is live-migrated. If it has the setting migration=quick, it is saved and then "
+                "restored on the target node (quick migration). A stopped VM is only assigned to the target "
+                "node. A VM that can be neither live-migrated nor saved is shut down and started on the "
+                "target node, after confirmation or with --restart. VMs in a 'together' rule always move as "
+                "a group. See docs/migration.md.\n\n"
+                "--storage and --disk move the disks while the VM keeps running (storage migration). The VM "
+                "then moves to another node only if you add --to. All disks switch over together, with less "
+                "than a second of downtime, and the old files are deleted. Block devices that the cluster "
+                "did not create are left unchanged. If VOLUME is an LVM group or a Ceph pool, the cluster "
+                "creates the new disks. A LUN or an export must exist and be empty; name it with --disk "
+                "DISK=VOLUME:DEVICE. Use --quick for a VM that writes faster than the new storage; the downtime is "
+                "longer. At a replica site, --storage moves the VM's replica. See docs/move-disks.md.\n\n"
+                "--to-host moves a running VM out of the cluster to a standalone libvirt host, with its "
+                "disks, memory and definition. If both hosts share the disk files, only the memory is "
+                "copied. With --dry-run, that host is checked for anything that prevents the migration.\n\n"
+                "--from-host moves a VM that no cluster manages, running or stopped, and needs no clusterd. "
+                "With --to-host, the VM moves between two libvirt hosts; disks that both hosts share are not "
+                "copied. With only --pool, its disks move to another storage pool of the same host. Ctrl-C "
+                "cancels the migration. See docs/external-hosts.md.\n\n"
+                "--to-site moves a running VM to another cluster without a reboot. Its replica at that site "
+                "is created or updated first. The VM is paused while its memory is transferred; with --live, "
+                "the memory is sent while the VM runs. A stopped VM stays stopped. See docs/replicas.md.",
+     .arg = {{.word = "VM…", .type = ARG_VM, .many = true, .key = "vm", .needed = ALWAYS},
+             {.option = "to", .value = "NODE", .type = ARG_NODE, .key = "to",
+              .help = "the target node; by default the cluster chooses one, but with --storage or --disk the "
+                      "VM stays on its current node"},
+             {.option = "storage", .value = "VOLUME", .type = ARG_VOLUME, .key = "storage",
+              .help = "move all of the VM's files from their current shared volumes to this volume"},
+             {.option = "disk", .value = "DISK=VOLUME,…", .type = ARG_PAIRS, .many = true, .key = "disks",
+              .help = "move only these disks; for example, vda=fast moves disk vda to volume 'fast', and "
+                      "vda=san:lun7 moves it to the existing disk 'lun7' of volume 'san'"},
+             {.option = "from-host", .value = "URI", .type = ARG_TEXT,
+              .help = "move a VM that no cluster manages from this libvirt host; needs --to-host or --pool"},
+             {.option = "to-host", .value = "URI", .type = ARG_TEXT, .key = "to_host",
+              .help = "move the VM to a libvirt host outside the cluster: qemu+ssh://HOST/system"},
+             {.option = "to-site", .value = "SITE", .type = ARG_SITE,
+              .help = "move the VM to another cluster without rebooting it"},
+             {.option = "network", .value = "OLD=NEW,…", .type = ARG_PAIRS, .many = true, .key = "networks",
+              .help = "with --to-host or --to-site: map this cluster's networks or bridges (OLD) to the "
+                      "target's (NEW)"},
+             {.option = "pool", .value = "POOL", .type = ARG_TEXT, .key = "pool",
+              .help = "with --to-host or --from-host: the storage pool or directory for the copied disks"},
+             {.option = "live", .help = "use only live migration; fail if it is not possible"},
+             {.option = "method", .value = "METHOD", .type = ARG_WORD, .key = "method",
+              .choices = "auto|single|parallel|compressed|rdma",
+              .help = "how a live migration transfers the VM's memory (default: cluster option "
+                      "migration_method)"},
+             {.option = "quick",
+              .help = "save the VM and restore it on the target node (quick migration). When moving disks "
+                      "(--storage or --disk): pause the VM for the last part of the disk copy"},
+             {.option = "restart", .key = "restart",
+              .help = "allow shutting down a VM that can be neither live-migrated nor saved, to start it on "
+                      "the target node; --yes does not allow this"},
+             {.option = "keep", .key = "keep", .help = "keep the old files of moved disks"},
+             {.option = "limit", .value = "RATE", .type = ARG_RATE, .key = "limit",
+              .help = "bandwidth limit for copying memory or disks, such as 100M (100 MiB/s), 1G or "
+                      "800Mbit/s"},
+             {.option = "dry-run",
+              .help = "only show the plan; when moving disks, also show the required space and the estimated "
+                      "time"},
+             /* set by --live and --quick: */
+             {.key = "mode", .type = ARG_WORD, .choices = "live|quick"},
+             /* the space needed on each target volume, so that the move can be refused early */
+             {.key = "bytes", .type = ARG_PAIRS},
+             {.key = "check", .type = ARG_FLAG}}}, /* --dry-run with --to-host */
+    {.name = "vm backup",
+     .summary = "back up a running or stopped VM to a directory on this host",
+     .details = "Run this on the node where the VM is running. DIR can be on any mounted file system. The "
+                "first backup is full; later backups to the same directory are incremental. Each backup is a "
+                "recovery point for `clusterctl vm restore`. It contains all disks at one point in time, the "
+                "domain XML, the UEFI variables and the TPM state. The disks are stored as standard qcow2 "
+                "images in DIR/NAME-UUID.\n\n"
+                "If the VM is busy, the command waits for up to 10 minutes, or for --timeout. An interrupted "
+                "backup does not affect earlier recovery points, and the next backup continues it. See "
+                "docs/backups.md.",
+     .local = true,
+     .arg = {{.word = "VM", .type = ARG_VM, .needed = ON_LINE},
+             {.option = "to", .value = "DIR", .type = ARG_PATH, .needed = ON_LINE,
+              .help = "an existing directory on this host"},
+             {.option = "keep", .value = "N", .type = ARG_NUMBER,
+              .help = "number of recovery points to keep, up to 255 (default: same as the previous backup, "
+                      "or 7 in a new directory)"}}},
+    {.name = "vm restore",
+     .summary = "restore a VM from a backup",
+     .details = "The disks are restored to a volume as new files, and the VM is added to the cluster but not "
+                "started. Existing files and VMs are never overwritten. If the VM still exists, use --name "
+                "to restore the backup as a separate VM. The network interfaces of this copy are initially "
+                "disconnected.",
+     .local = true,
+     .arg = {{.word = "DIR", .type = ARG_PATH, .needed = ON_LINE},
+             {.option = "name", .value = "NAME", .type = ARG_NAME, .help = "restore the VM under this name"},
+             {.option = "point", .value = "TIME", .type = ARG_TIME,
+              .help = "use the last recovery point before TIME, such as 2h (ago) or '2026-01-31 14:00' "
+                      "(default: the latest)"},
+             {.option = "volume", .value = "VOLUME", .type = ARG_VOLUME,
+              .help = "the volume to restore the disks to (default: the volume that held the VM's first "
+                      "disk, or else default_volume)"},
+             {.option = "list", .help = "only list the recovery points and their images"}}},
+    {.name = "vm reclaim",
+     .summary = "run a VM in the cluster again when it is unknown whether its migration to an outside host "
+                "succeeded",
+     .details = "If a host outside the cluster stops answering during a migration to it, the cluster keeps "
+                "the VM stopped until that host reports that it does not have the VM. If the host will never "
+                "answer, use this command to confirm that the VM is not running on it. The VM then starts in "
+                "the cluster from its old disks.\n\n"
+                "If the VM is in fact running on that host, two copies will run at the same time, and the "
+                "data written on that host is lost. To leave the VM on that host instead, use `clusterctl vm "
+                "remove VM`. Asks for confirmation.",
+     .arg = {{.word = "VM", .type = ARG_VM, .key = "vm", .needed = ALWAYS}}},
+    {.name = NULL},
+};
+
+const struct command rule_commands[] = {
+    {.name = "rule list", .look = true, .summary = "list the placement rules"},
+    {.name = "rule add",
+     .summary = "add a placement rule",
+     .details = "'apart' keeps the VMs on different nodes (anti-affinity). 'together' keeps them on the same "
+                "node (affinity). 'owners' sets the nodes that may run the VM (--possible) and the nodes "
+                "that are tried first (--preferred).\n\n"
+                "'guests' declares the members of a guest cluster. They run on different nodes if possible, "
+                "migrate one at a time, are never paused for as long as --heartbeat, and may share disks. "
+                "Repeat the command to add members or to change the heartbeat.\n\n"
+                "All rules except 'guests' and --preferred are mandatory, for automatic placement and for your commands. "
+                "A rule that conflicts with another rule is refused. A running VM that violates a new rule "
+                "is not moved; `clusterctl explain vm VM` reports the violation. After a VM or host crash, a "
+                "VM in a 'together' rule restarts on another node if it cannot run with its group.",
+     .arg = {{.fields = &rule_type}}},
+    {.name = "rule remove",
+     .summary = "remove a placement rule",
+     .arg = {{.word = "RULE", .type = ARG_RULE, .key = "rule", .needed = ALWAYS}}},
+    {.name = NULL},
+};
+
+const struct command load_commands[] = {
+    {.name = "load", .look = true,
+     .summary = "show the measured load of all nodes and running VMs",
+     .details = "The figures are averages over balance_window_ms. See docs/load.md.",
+     .arg = {{.option = "vm", .value = "VM", .type = ARG_VM, .key = "vm",
+              .help = "show this VM's last day, in half hours"},
+             {.option = "node", .value = "NODE", .type = ARG_NODE, .key = "node",
+              .help = "show this node's last day, in half hours"}}},
+    {.name = "balance",
+     .summary = "live-migrate the VM that best relieves a node whose VMs wait for CPU or memory",
+     .details = "Unlike the cluster option balance, this does not wait for the shortage to last for "
+                "balance_window_ms. If no migration helps, the command says why and exits with 0.",
+     .arg = {{.option = "dry-run", .help = "only show the migration and its expected gain"}}},
+    {.name = NULL},
+};
