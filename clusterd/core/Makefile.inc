@@ -137,7 +137,9 @@ libcore_a_SOURCES = \
 	clusterd/core/state.c clusterd/core/state.h \
 	clusterd/core/state_account.c \
 	clusterd/core/state_edit.c clusterd/core/state_edit.h \
+	clusterd/core/state_find.c \
 	clusterd/core/state_key.c \
+	clusterd/core/state_query.c \
 	clusterd/core/storage_move/apply.c \
 	clusterd/core/storage_move/copy.c clusterd/core/storage_move/copy.h \
 	clusterd/core/storage_move/copy_group.c \
