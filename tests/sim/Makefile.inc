@@ -58,6 +58,8 @@ simulated_world = \
 	tests/sim/sim_witness.c \
 	tests/sim/sim_alone.c \
 	tests/sim/sim_loss.c tests/sim/sim_stale.c \
+	tests/sim/sim_action.c tests/sim/sim_action.h \
+	tests/sim/sim_fence.c tests/sim/sim_migrate.c tests/sim/sim_volume.c \
 	tests/sim/sim_world.c
 tests_sim_sim_LDFLAGS = -Wl,--wrap=node_become,--wrap=op_become
 tests_sim_sim_LDADD = libshell.a libjournal.a libcore.a libcommon.a

@@ -8,7 +8,8 @@
  *   sim_net.c    corosync: rings, ordered multicast, virtual synchrony, quorum notices
  *   sim_disk.c   what a host's disk holds: the store port
  *   sim_witness.c  the disk witness: what is on it, and how each host reaches it
- *   sim_world.c  the truth: QEMU processes, memory files, disks, mounts, power; what agents do to it
+ *   sim_world.c  the truth: QEMU processes, memory files, disks, mounts, power
+ *   sim_action.c  what agents do to it, with sim_migrate.c, sim_fence.c and sim_volume.c
  *   sim_image.c  the VMs' disks: where they lie, and what is in them
  *   sim_abroad.c … and a host outside of the cluster, from and to which VMs go
  *   sim_site.c   … and another site, which may start their replicas
@@ -296,7 +297,7 @@ unsigned lun_votes(const struct host *h);
 bool lun_decided(const struct host *h); /* … with its vote was elected */
 bool lun_settled(char *why, size_t size);
 
-/* sim_world.c */
+/* sim_world.c, sim_action.c, sim_migrate.c, sim_fence.c, sim_volume.c */
 void world_clean(struct host *h, int vm, uint64_t life);
 void world_host_died(struct host *h);
 void world_lied(struct host *t); /* its VMs may run twice from now on */

@@ -1,0 +1,23 @@
+/* sim_action.h - effects in the table of sim_action.c that have a file of their own. */
+#ifndef TESTS_SIM_ACTION_H
+#define TESTS_SIM_ACTION_H
+
+#include "sim.h"
+
+/* sim_migrate.c */
+void migrate_switch(struct agent *a);
+
+/* sim_fence.c */
+void fence_off(struct agent *a);
+void fence_on(struct agent *a);
+void fence_status(struct agent *a);
+
+/* sim_volume.c */
+void mount_volume(struct agent *a);
+void unmount_volume(struct agent *a);
+void watch_volume(struct agent *a);
+void seek_volume(struct agent *a);
+void lock_hold(struct agent *a);
+void lock_try(struct agent *a);
+
+#endif
