@@ -12,8 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "service/request.h"
@@ -23,131 +21,15 @@
 #include "common/rc.h"
 #include "tests/cli/cluster.h"
 
-struct message {
-    uint32_t from;
-    GBytes *data;
-};
-
-struct host hosts[HOSTS_MAX + 1];
 GHashTable *guests;
-static const char *dir;
+const char *dir;
 static struct ipc *ipc;
 static struct request_ctx ctx;
 static char vm_agent[4096]; /* what a transcript puts there */
 static bool ready, fresh;
-static uint32_t talks = 1;        /* clusterctl reaches it */
-static unsigned expected = HOSTS; /* votes, by corosync's word */
+static uint32_t talks = 1; /* clusterctl reaches it */
 
-/* ---- the network ---- */
-
-static bool reaches(const struct host *a, const struct host *b)
-{
-    return a->sh != NULL && b->sh != NULL && !a->off && !b->off && a->cut == b->cut && (!a->cut || a == b);
-}
-
-static gboolean deliver(gpointer data)
-{
-    struct message *m = data;
-    gsize len;
-    const void *bytes = g_bytes_get_data(m->data, &len);
-
-    for (int i = 1; i <= HOSTS_MAX; i++) {
-        if (reaches(&hosts[m->from], &hosts[i])) {
-            shell_message(hosts[i].sh, m->from, bytes, len);
-            rearm(&hosts[i]);
-        }
-    }
-    g_bytes_unref(m->data);
-    g_free(m);
-    return G_SOURCE_REMOVE;
-}
-
-static int send_message(void *self, const void *data, size_t len)
-{
-    struct host *h = self;
-    struct message *m = g_new0(struct message, 1);
-
-    m->from = h->id;
-    m->data = g_bytes_new(data, len);
-    (void)g_idle_add_full(G_PRIORITY_DEFAULT, deliver, m, NULL);
-    return 0;
-}
-
-static uint32_t ring_ms(void *self)
-{
-    (void)self;
-    return 1;
-}
-
-gboolean tell_views(gpointer unused)
-{
-    static uint64_t view;
-
-    (void)unused;
-    view++;
-    for (int i = 1; i <= HOSTS_MAX; i++) {
-        node_set set = 0;
-        unsigned n = 0;
-
-        for (int k = 1; k <= HOSTS_MAX; k++) {
-            if (reaches(&hosts[i], &hosts[k])) {
-                set |= NODE_BIT(k);
-                n++;
-            }
-        }
-        if (hosts[i].sh != NULL && !hosts[i].off) {
-            shell_view(hosts[i].sh, set, set, n > expected / 2, view);
-            rearm(&hosts[i]);
-        }
-    }
-    return G_SOURCE_REMOVE;
-}
-
-/* ---- unused parts of the agents' port ---- */
-
-static void cancel_agent(void *self, uint64_t id)
-{
-    (void)self;
-    (void)id;
-}
-
-static bool no_orphans(void *self)
-{
-    (void)self;
-    return false;
-}
-
-static void no_one_waits(void *self, const char *agent, unsigned count)
-{
-    (void)self;
-    (void)agent;
-    (void)count;
-}
-
-/* ---- clock, log, clients ---- */
-
-static uint64_t now_ms(void *unused)
-{
-    struct timespec t;
-
-    (void)unused;
-    (void)clock_gettime(CLOCK_BOOTTIME, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
-static int64_t wall_ms(void *unused)
-{
-    (void)unused;
-    return g_get_real_time() / 1000;
-}
-
-static uint64_t random_u64(void *unused)
-{
-    (void)unused;
-    return ((uint64_t)g_random_int() << 32 | g_random_int()) | 1;
-}
-
-static void answer(void *self, uint64_t request, int rc, const struct err *err, uint64_t op)
+void answer(void *self, uint64_t request, int rc, const struct err *err, uint64_t op)
 {
     const struct host *h = self;
     struct json_object *o;
@@ -159,42 +41,10 @@ static void answer(void *self, uint64_t request, int rc, const struct err *err, 
     }
 }
 
-static void told(void *self, uint64_t request, const char *text)
+void told(void *self, uint64_t request, const char *text)
 {
     (void)self;
     ipc_answer(ipc, request, text);
-}
-
-static bool list(void *self, const struct member_node *node, unsigned nodes, bool witness, bool all,
-                 bool lead)
-{
-    (void)witness;
-    (void)node;
-    (void)nodes;
-    (void)all;
-    (void)lead;
-    return !((const struct host *)self)->unwritten;
-}
-
-static void no_leave(void *self)
-{
-    (void)self;
-}
-
-static void expect(void *self, unsigned votes)
-{
-    (void)self;
-    expected = votes;
-    (void)g_idle_add(tell_views, NULL);
-}
-
-static void write_log(void *self, enum log_level level, const char *text)
-{
-    const struct host *h = self;
-
-    if (getenv("CLUSTER_LOG") != NULL || level == LOG_L_ERROR) {
-        (void)fprintf(stderr, "node%u: %s\n", h->id, text);
-    }
 }
 
 static void handle(void *unused, const char *data, size_t len, uint64_t request, bool looks)
@@ -220,91 +70,6 @@ static void handle(void *unused, const char *data, size_t len, uint64_t request,
     json_object_put(reply);
     json_object_put(o);
     rearm(&hosts[talks]);
-}
-
-/* ---- hosts ---- */
-
-static gboolean on_tick(gpointer data)
-{
-    struct host *h = data;
-
-    h->tick = 0;
-    if (!h->off) {
-        shell_tick(h->sh);
-    }
-    rearm(h);
-    return G_SOURCE_REMOVE;
-}
-
-void rearm(struct host *h)
-{
-    uint64_t next = shell_next_ms(h->sh), now = now_ms(NULL);
-
-    if (h->leaves && !h->off && shell_may_exit(h->sh)) {
-        h->off = true; /* its daemon ends, and the host is switched off */
-        (void)g_idle_add(tell_views, NULL);
-    }
-
-    if (h->tick != 0) {
-        (void)g_source_remove(h->tick);
-    }
-    h->tick =
-        h->off || next == UINT64_MAX ? 0 : g_timeout_add(next > now ? (guint)(next - now) : 0, on_tick, h);
-}
-
-bool host_start(struct host *h, uint32_t id, uint32_t name, bool alone)
-{
-    struct shell_config c = {.self = id,
-                             .memory_mib = 4096,
-                             .cpus = 4,
-                             .configureds = alone ? 1 : HOSTS,
-                             .hypervisor = "test:///",
-                             .migration_uri = "test://%s/",
-                             .volume_dir = "/var/lib/clusterd/volumes",
-                             .agent_lock_dir = "/nonexistent"};
-    char path[4096];
-    struct ports p;
-    struct journal_load load;
-    struct err err = ERR_INIT;
-
-    shell_free(h->sh); /* of its boot before */
-    store_free(h->store);
-    h->sh = NULL;
-    h->off = h->leaves = false;
-    h->id = id;
-    (void)snprintf(c.name, sizeof c.name, "node%u", name);
-    (void)snprintf(c.cluster, sizeof c.cluster, "desk");
-    (void)snprintf(c.boot, sizeof c.boot, "boot-%u-%u", id, ++h->boots);
-    c.session = random_u64(NULL);
-    if (script.configured_votes != 0) {
-        (void)err_set(&c.odd_quorum, RC_REFUSED, "corosync.conf sets 'quorum.expected_votes: %u'",
-                      script.configured_votes);
-        err_hint(&c.odd_quorum, "take it out of corosync.conf");
-    }
-    for (uint32_t i = 0; i < HOSTS; i++) {
-        c.configured[i] = alone ? id : i + 1;
-    }
-    (void)snprintf(path, sizeof path, "%s/node%u", dir, id);
-    (void)mkdir(path, 0700);
-    h->store = store_new(path, NULL, NULL, NULL);
-    store_port(h->store, &h->port);
-    p = (struct ports){.msg = {h, send_message, ring_ms},
-                       .store = h->port,
-                       .run = {.ctx = h,
-                               .run = begin_agent,
-                               .cancel = cancel_agent,
-                               .fence_orphans = no_orphans,
-                               .prepare = no_one_waits},
-                       .clock = {.ctx = h, .now_ms = now_ms, .wall_ms = wall_ms, .random = random_u64},
-                       .client = {h, answer, write_log, told},
-                       .member = {.ctx = h, .members = list, .leave = no_leave, .expect = expect}};
-    if (h->port.load(h->port.ctx, &load, &err) == 0) {
-        h->sh = shell_new(&c, &p, &load, &err);
-    }
-    if (h->sh == NULL) {
-        (void)fprintf(stderr, "node%u: %s\n", id, err.msg);
-    }
-    return h->sh != NULL;
 }
 
 void talk_to(uint32_t node)

@@ -1,4 +1,4 @@
-/* cluster.h - shared by the parts of the test cluster: cluster.c, cluster_agents.c and cluster_orders.c. */
+/* cluster.h - shared by the parts of the test cluster. */
 #ifndef TESTS_CLI_CLUSTER_H
 #define TESTS_CLI_CLUSTER_H
 
@@ -49,14 +49,24 @@ struct script {
 };
 
 /* cluster.c */
-extern struct host hosts[HOSTS_MAX + 1];
+extern const char *dir;
 extern GHashTable *guests; /* uuid -> struct guest */
+/* From now on, clusterctl reaches this node. */
+void talk_to(uint32_t node);
+void answer(void *self, uint64_t request, int rc, const struct err *err, uint64_t op);
+void told(void *self, uint64_t request, const char *text);
+
+/* cluster_host.c */
+extern struct host hosts[HOSTS_MAX + 1];
 /* alone: its corosync.conf lists no other node. */
 bool host_start(struct host *h, uint32_t id, uint32_t name, bool alone);
 void rearm(struct host *h);
+
+/* cluster_net.c */
 gboolean tell_views(gpointer unused);
-/* From now on, clusterctl reaches this node. */
-void talk_to(uint32_t node);
+int send_message(void *self, const void *data, size_t len);
+uint32_t ring_ms(void *self);
+void expect(void *self, unsigned votes);
 
 /* cluster_agents.c */
 struct guest *guest_of(const char *uuid);
