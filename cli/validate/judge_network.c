@@ -12,7 +12,6 @@
 #define SLOW_US   5000 /* median round trip; a cluster needs a local network */
 #define SLOW_MBIT 1000
 #define LOST_MAX  10 /* in percent; with more loss, corosync loses its token */
-#define IPV6_MTU  1280
 #define NETWORKS  32
 
 /* ---- one network ---- */

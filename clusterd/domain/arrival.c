@@ -24,15 +24,6 @@ static void say(struct buf *said, const char *what, const char *from, const char
     buf_raw(said, "\n", 1);
 }
 
-static void drop_child(xmlNode *n, const char *name)
-{
-    xmlNode *child = xml_child(n, name, true);
-
-    if (child != NULL) {
-        xml_drop(child);
-    }
-}
-
 /* Sets the disk's format and, unless keep_cache is set, a cache mode that bypasses the page cache. In the
  * cluster, writes must survive the loss of a node (C4). */
 static void set_driver(struct domain *d, const struct domain_disk *k, const char *format, bool keep_cache)
@@ -70,8 +61,8 @@ static void place_disk(struct domain *d, const struct domain_disk *k, const char
     (void)xmlSetProp(source, X("file"), X(path));
     (void)xmlSetProp(k->node, X("type"), X("file"));
     set_driver(d, k, format, in->host_cache);
-    drop_child(k->node, "backingStore"); /* the copy includes the backing files */
-    drop_child(k->node, "mirror");
+    xml_drop_child(k->node, "backingStore"); /* the copy includes the backing files */
+    xml_drop_child(k->node, "mirror");
     xmlFreeNode(xmlReplaceNode(k->source_node, source));
 }
 

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "domain/xml_read.h"
+
 #define BLANKS  " \t\r\n"
 #define X(text) ((const xmlChar *)(text))
 
@@ -398,4 +400,13 @@ void xml_drop(xmlNode *n)
     }
     xmlUnlinkNode(n);
     xmlFreeNode(n);
+}
+
+void xml_drop_child(xmlNode *n, const char *name)
+{
+    xmlNode *child = xml_child(n, name, true);
+
+    if (child != NULL) {
+        xml_drop(child);
+    }
 }

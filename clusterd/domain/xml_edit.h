@@ -55,6 +55,8 @@ char *xml_edit_done(struct xml_edit *e);
 
 /* Removes an element from its tree, along with its indentation, and frees it. */
 void xml_drop(xmlNode *n);
+/* Like xml_drop(), for the first child with this name, if there is one. */
+void xml_drop_child(xmlNode *n, const char *name);
 /* Returns the position after the markup (tag, comment, …) that starts at p, or NULL if it is unterminated
  * or a DOCTYPE. Updates *depth, the number of open elements. */
 const char *xml_behind_markup(const char *p, const char *end, unsigned *depth);

@@ -244,15 +244,6 @@ static bool has_value(const xmlNode *n, const char *name, words *list)
     return is_one_of(value, list);
 }
 
-static void drop_child(xmlNode *n, const char *name)
-{
-    xmlNode *child = xml_child(n, name, true);
-
-    if (child != NULL) {
-        xml_drop(child);
-    }
-}
-
 /* ---- firmware ---- */
 
 /* Files from packages are the same at each site, and are not secret. */
@@ -296,7 +287,7 @@ static bool judge_disk(xmlNode *n, const struct placed_disk *disk, unsigned disk
     attribute(xml_child(n, "target", true), "dev", target);
     if (has_value(n, "device", (words[]){"cdrom", "floppy", NULL})) {
         keep_only(n, of_disk); /* leaves an empty drive */
-        drop_child(n, "driver");
+        xml_drop_child(n, "driver");
         (void)xmlSetProp(n, X("type"), X("file"));
         return true;
     }

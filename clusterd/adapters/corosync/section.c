@@ -25,12 +25,6 @@ const char *section_line_end(const char *line)
     return newline != NULL ? newline + 1 : line + strlen(line);
 }
 
-bool section_is_comment(const char *line, const char *end)
-{
-    line = skip_blanks(line, end);
-    return line == end || *line == '#';
-}
-
 bool section_opens(const char *line, const char *end, const char *word)
 {
     size_t len = word != NULL ? strlen(word) : 0;

@@ -13,8 +13,6 @@
 
 /* Returns a pointer just past the line's newline, or to the text's terminating NUL. */
 const char *section_line_end(const char *line);
-/* Returns true for a comment or a blank line. */
-bool section_is_comment(const char *line, const char *end);
 /* Returns true if the line opens the section `word`, or any section if `word` is NULL. */
 bool section_opens(const char *line, const char *end, const char *word);
 bool section_closes(const char *line, const char *end);
