@@ -463,11 +463,12 @@ int pki_refuse_revoked(struct json_object *result, struct err *err)
     struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), read_pem(PKI_DIR, "ca.key")};
     char *host = read_pem(PKI_DIR, "host.pem"), *list = read_pem(PKI_DIR, "revoked"), by[PKI_FINGERPRINT];
     char *was = read_pem(PKI_DIR, done), *now = NULL;
+    bool has_files = host != NULL && list != NULL && ca.cert != NULL && ca.key != NULL;
     bool changed = false;
     int rc = RC_OK;
 
-    if (host != NULL && list != NULL && ca.cert != NULL && ca.key != NULL && pki_fingerprint(ca.cert, by) &&
-        asprintf(&now, "%s %s", by, list) >= 0 && (was == NULL || strcmp(was, now) != 0)) {
+    if (has_files && pki_fingerprint(ca.cert, by) && asprintf(&now, "%s %s", by, list) >= 0 &&
+        (was == NULL || strcmp(was, now) != 0)) {
         rc = put_crls(&ca, list, &changed, err);
         rc = rc == RC_OK ? tls_serve(host, changed, result, err) : rc;
         rc = rc == RC_OK ? put(PKI_DIR, done, now, 0644, 0, &changed, err) : rc;

@@ -54,9 +54,13 @@ static bool is_used(const struct search *s, const char *path, bool below)
     for (size_t i = 0; i < list_length(s->used); i++) {
         const char *used = text_at(s->used, i);
 
-        if (used != NULL &&
-            ((strncmp(used, path, len) == 0 && (used[len] == '\0' || (below && used[len] == '/'))) ||
-             (!below && strncmp(used, "/dev/", 5) == 0 && files_same(used, path)))) {
+        if (used == NULL) {
+            continue;
+        }
+        if (strncmp(used, path, len) == 0 && (used[len] == '\0' || (below && used[len] == '/'))) {
+            return true;
+        }
+        if (!below && strncmp(used, "/dev/", 5) == 0 && files_same(used, path)) {
             return true;
         }
     }

@@ -291,10 +291,22 @@ static bool tries_again(struct copying *c, enum job_end end, long until)
         use_slow_link_method(c);
         return true;
     }
-    return (end == JOB_FAILED || stalled) && !c->steer.switched && ocf_now_ms() < until &&
-           vm_state_afterwards() == VIRT_RUNNING && vm_state_at(c->route.uri) == VIRT_ABSENT &&
-           (changes_network(c) || goes_without_post_copy(c) || (!stalled && goes_by_next_method(c)) ||
-            lanes_next(&c->lanes, stalled ? "stopped transferring data" : c->why));
+    if (end != JOB_FAILED && !stalled) {
+        return false;
+    }
+    if (c->steer.switched || ocf_now_ms() >= until) {
+        return false;
+    }
+    if (vm_state_afterwards() != VIRT_RUNNING || vm_state_at(c->route.uri) != VIRT_ABSENT) {
+        return false;
+    }
+    if (changes_network(c) || goes_without_post_copy(c)) {
+        return true;
+    }
+    if (!stalled && goes_by_next_method(c)) {
+        return true;
+    }
+    return lanes_next(&c->lanes, stalled ? "stopped transferring data" : c->why);
 }
 
 /* Resumes a post-copy migration after a network failure (C5). Each failed attempt moves on to the next

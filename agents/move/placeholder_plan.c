@@ -92,6 +92,21 @@ static bool put_number(xmlNode *n, const char *name, unsigned long long value)
     return xmlNewProp(n, X(name), X(text)) != NULL;
 }
 
+/* Returns false if out of memory. */
+static bool add_image_element(xmlNode *list, const struct domain_disk *k, const char *volume,
+                              unsigned long long bytes, ino_t inode)
+{
+    xmlNode *n = xmlNewChild(list, NULL, X("image"), NULL);
+
+    if (n == NULL || xmlNewProp(n, X("path"), X(k->source)) == NULL ||
+        xmlNewProp(n, X("volume"), X(volume)) == NULL ||
+        xmlNewProp(n, X("format"), X(format_of(k))) == NULL) {
+        return false;
+    }
+    return put_number(n, "bytes", bytes) && put_number(n, "inode", inode) &&
+           xmlNewProp(n, X("writable"), X(k->writable ? "yes" : "")) != NULL;
+}
+
 /* Checks the domain's images on the volume, and adds them to the list unless that is NULL. */
 static int list_images(const struct domain *d, const char *volume, pid_t qemu, xmlNode *list, struct err *e)
 {
@@ -99,7 +114,6 @@ static int list_images(const struct domain *d, const char *volume, pid_t qemu, x
         const struct domain_disk *k = &d->disks[i];
         unsigned long long bytes = 0;
         struct stat st = {0};
-        xmlNode *n;
 
         if (!is_on(k, volume)) {
             continue;
@@ -111,12 +125,7 @@ static int list_images(const struct domain *d, const char *volume, pid_t qemu, x
             return err_set(e, RC_REFUSED, "image '%s' was replaced while VM '%s' was running", k->source,
                            d->name);
         }
-        n = list != NULL ? xmlNewChild(list, NULL, X("image"), NULL) : NULL;
-        if (list != NULL && (n == NULL || xmlNewProp(n, X("path"), X(k->source)) == NULL ||
-                             xmlNewProp(n, X("volume"), X(volume)) == NULL ||
-                             xmlNewProp(n, X("format"), X(format_of(k))) == NULL ||
-                             !put_number(n, "bytes", bytes) || !put_number(n, "inode", st.st_ino) ||
-                             xmlNewProp(n, X("writable"), X(k->writable ? "yes" : "")) == NULL)) {
+        if (list != NULL && !add_image_element(list, k, volume, bytes, st.st_ino)) {
             return err_set(e, RC_NO_MEMORY, "out of memory");
         }
     }
@@ -244,6 +253,19 @@ static void flush_volume(const char *volume)
 
 /* ---- the domain XML for the target ---- */
 
+/* Returns false if out of memory. */
+static bool put_volume_attributes(xmlNode *n, const char *path, const char *device,
+                                  const struct device_facts *facts, const char *fstype, const char *agents)
+{
+    if (xmlNewProp(n, X("path"), X(path)) == NULL || xmlNewProp(n, X("device"), X(device)) == NULL) {
+        return false;
+    }
+    if (!put_number(n, "bytes", facts->bytes) || xmlNewProp(n, X("luns"), X(facts->luns)) == NULL) {
+        return false;
+    }
+    return xmlNewProp(n, X("fstype"), X(fstype)) != NULL && xmlNewProp(n, X("agents"), X(agents)) != NULL;
+}
+
 static int list_volume(xmlNode *list, const char *path, const char *device, const char *agents, struct err *e)
 {
     CLEANUP(shared_fini) struct shared s = {.n = 0};
@@ -264,11 +286,10 @@ static int list_volume(xmlNode *list, const char *path, const char *device, cons
                        shared_elsewhere(&s, own)->point);
     }
     rc = placeholder_probe_device(device, &facts, e);
-    if (rc == RC_OK &&
-        (n == NULL || xmlNewProp(n, X("path"), X(path)) == NULL ||
-         xmlNewProp(n, X("device"), X(device)) == NULL || !put_number(n, "bytes", facts.bytes) ||
-         xmlNewProp(n, X("luns"), X(facts.luns)) == NULL ||
-         xmlNewProp(n, X("fstype"), X(own->type)) == NULL || xmlNewProp(n, X("agents"), X(agents)) == NULL)) {
+    if (rc != RC_OK) {
+        return rc;
+    }
+    if (n == NULL || !put_volume_attributes(n, path, device, &facts, own->type, agents)) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     return rc;

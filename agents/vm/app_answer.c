@@ -17,6 +17,20 @@ int app_http_status(const char *response)
     return 100 * (code[0] - '0') + 10 * (code[1] - '0') + (code[2] - '0');
 }
 
+static bool is_remote_ipv4(const unsigned char *bytes)
+{
+    bool link_local = bytes[0] == 169 && bytes[1] == 254;
+
+    return bytes[0] != 0 && bytes[0] != 127 && bytes[0] < 224 && !link_local;
+}
+
+static bool is_remote_ipv6(const unsigned char *bytes)
+{
+    bool global = (bytes[0] & 0xe0) == 0x20, unique_local = (bytes[0] & 0xfe) == 0xfc;
+
+    return global || unique_local;
+}
+
 /* Writes the address to out in canonical form. Returns false for an invalid, loopback, link-local or
  * multicast address. */
 static bool is_remote(int family, const char *text, char out[SUBNET_ADDRESS])
@@ -24,9 +38,10 @@ static bool is_remote(int family, const char *text, char out[SUBNET_ADDRESS])
     struct in6_addr a = IN6ADDR_ANY_INIT;
     const unsigned char *b = a.s6_addr;
 
-    if (text == NULL || inet_pton(family, text, &a) != 1 ||
-        (family == AF_INET ? b[0] == 0 || b[0] == 127 || b[0] >= 224 || (b[0] == 169 && b[1] == 254)
-                           : (b[0] & 0xe0) != 0x20 && (b[0] & 0xfe) != 0xfc)) {
+    if (text == NULL || inet_pton(family, text, &a) != 1) {
+        return false;
+    }
+    if (family == AF_INET ? !is_remote_ipv4(b) : !is_remote_ipv6(b)) {
         return false;
     }
     return inet_ntop(family, &a, out, SUBNET_ADDRESS) != NULL;

@@ -287,6 +287,19 @@ enum held {
     HELD_UNNAMED /* QEMU's open file was deleted or replaced at this path */
 };
 
+/* Whether an open file is the image. `st` is NULL if the file's status is unknown; `named` says whether it
+ * has the image's path. */
+static bool is_same_image(const struct stat *st, bool named, const struct image_file *file,
+                          uint64_t inode_before)
+{
+    if (st == NULL) {
+        return named && file->entry.inode != 0 && (inode_before == 0 || file->entry.inode == inode_before);
+    }
+    /* A remounted volume has a different device number, but the same inodes. */
+    return st->st_ino == file->entry.inode &&
+           (st->st_dev == file->dev || st->st_ino == inode_before || named);
+}
+
 static enum held held_by_fd(int dir, const char *fd, const struct image_file *file, const char *real,
                             uint64_t inode_before)
 {
@@ -302,10 +315,7 @@ static enum held held_by_fd(int dir, const char *fd, const struct image_file *fi
     }
     named = strncmp(link, real, len) == 0 && (link[len] == '\0' || strcmp(link + len, " (deleted)") == 0);
     known = fstatat(dir, fd, &st, 0) == 0 && S_ISREG(st.st_mode);
-    /* A remounted volume has a different device number, but the same inodes. */
-    if (known
-            ? st.st_ino == file->entry.inode && (st.st_dev == file->dev || st.st_ino == inode_before || named)
-            : named && file->entry.inode != 0 && (inode_before == 0 || file->entry.inode == inode_before)) {
+    if (is_same_image(known ? &st : NULL, named, file, inode_before)) {
         return fstatat(dir, fd, &mode, AT_SYMLINK_NOFOLLOW) == 0 && (mode.st_mode & S_IWUSR) != 0
                    ? HELD_WRITING
                    : HELD_READING;
@@ -427,6 +437,20 @@ static int check_running(struct check *c, bool guard)
     return guard ? RC_REFUSED : rc;
 }
 
+static bool image_may_have_changed(const struct image_file *recorded)
+{
+    const struct image_entry *before = &recorded->entry;
+    struct image_file now = *recorded;
+
+    if (before->kind == IMAGE_LOST || before->kind == IMAGE_KNOWN || image_probe(&now) != 0) {
+        return true;
+    }
+    if (now.entry.inode != before->inode || now.entry.mtime_ns < before->mtime_ns) {
+        return true;
+    }
+    return before->kind == IMAGE_OVERLAY && now.entry.mtime_ns != before->mtime_ns;
+}
+
 /* Prints the VMs whose images may have changed. Uses neither libvirt nor /proc, so that it is cheap for
  * many VMs. */
 static int watch(struct check *c)
@@ -436,14 +460,10 @@ static int watch(struct check *c)
 
     for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
         const struct image_entry *before = &c->given.v[i].entry;
-        struct image_file now = c->given.v[i];
 
         if (before->kind == IMAGE_VM) {
             uuid = before->path;
-        } else if (uuid != NULL &&
-                   (before->kind == IMAGE_LOST || before->kind == IMAGE_KNOWN || image_probe(&now) != 0 ||
-                    now.entry.inode != before->inode || now.entry.mtime_ns < before->mtime_ns ||
-                    (before->kind == IMAGE_OVERLAY && now.entry.mtime_ns != before->mtime_ns))) {
+        } else if (uuid != NULL && image_may_have_changed(&c->given.v[i])) {
             ocf_say("changed: %s", uuid);
             uuid = NULL;
         }

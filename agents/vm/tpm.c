@@ -93,6 +93,23 @@ static void add(const char **args, size_t *n, const char *arg)
     }
 }
 
+/* Gives the descriptors their final numbers, and closes all higher ones. */
+static bool redirect_descriptors(int null, int ctrl, int log)
+{
+    if (dup2(null, 0) < 0 || dup2(log, 1) < 0 || dup2(log, 2) < 0) {
+        return false;
+    }
+    if (ctrl >= 0 && dup2(ctrl, CTRL_FD) < 0) {
+        return false;
+    }
+    return dup2(log, LOG_FD) >= 0 && close_range(LOG_FD + 1, ~0U, 0) >= 0;
+}
+
+static bool switch_user(struct owner who)
+{
+    return setgroups(0, NULL) >= 0 && setgid(who.gid) >= 0 && setuid(who.uid) >= 0;
+}
+
 /* In the child: switches to the user and executes the program, with only the socket and the log open. */
 static void become(const char *const *args, struct owner who, int ctrl, int log)
 {
@@ -101,9 +118,7 @@ static void become(const char *const *args, struct owner who, int ctrl, int log)
     /* First move both descriptors above the numbers that they will get. */
     ctrl = ctrl >= 0 ? fcntl(ctrl, F_DUPFD, 10) : -1;
     log = fcntl(log, F_DUPFD, 10);
-    if (dup2(null, 0) < 0 || dup2(log, 1) < 0 || dup2(log, 2) < 0 || (ctrl >= 0 && dup2(ctrl, CTRL_FD) < 0) ||
-        dup2(log, LOG_FD) < 0 || close_range(LOG_FD + 1, ~0U, 0) < 0 || chdir("/") < 0 ||
-        setgroups(0, NULL) < 0 || setgid(who.gid) < 0 || setuid(who.uid) < 0) {
+    if (!redirect_descriptors(null, ctrl, log) || chdir("/") < 0 || !switch_user(who)) {
         _exit(126);
     }
     (void)execvp(args[0], (char *const *)(uintptr_t)args);

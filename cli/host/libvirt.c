@@ -221,6 +221,13 @@ static char *read_kept(char *text, char host[40])
     return kept;
 }
 
+static bool set_discard_parameters(const char *uri, const char *uuid, const char *disks, const char *host)
+{
+    return setenv("OCF_RESKEY_remote_uri", uri, 1) == 0 && setenv("OCF_RESKEY_uuid", uuid, 1) == 0 &&
+           setenv("OCF_RESKEY_old_disks", disks, 1) == 0 && setenv("OCF_RESKEY_remote_host", host, 1) == 0 &&
+           setenv("OCF_RESKEY_CRM_meta_timeout", DISCARD_MS, 1) == 0;
+}
+
 bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const char *disks, char host[40],
                      char **kept)
 {
@@ -232,9 +239,7 @@ bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const cha
     size_t len = 0;
 
     if (err >= 0 && client_call(c, "node libvirt", client_args("node", NULL, NULL), &how, &e) == 0 &&
-        setenv("OCF_RESKEY_remote_uri", uri, 1) == 0 && setenv("OCF_RESKEY_uuid", uuid, 1) == 0 &&
-        setenv("OCF_RESKEY_old_disks", disks, 1) == 0 && setenv("OCF_RESKEY_remote_host", host, 1) == 0 &&
-        setenv("OCF_RESKEY_CRM_meta_timeout", DISCARD_MS, 1) == 0 &&
+        set_discard_parameters(uri, uuid, disks, host) &&
         run_agent(out_text(how, "agent"), "discard", err, &out, &pid) == 0) {
         text = read_all(out, KEPT_MAX, &len);
         (void)waitpid(pid, &status, 0);
@@ -267,6 +272,13 @@ static int give_text(const char *variable, const char *text)
     return fd;
 }
 
+static bool set_image_check_parameters(const char *mode, bool sealed)
+{
+    return setenv("OCF_RESKEY_image_check", mode, 1) == 0 &&
+           setenv("OCF_RESKEY_images_sealed", sealed ? "1" : "0", 1) == 0 &&
+           setenv("OCF_RESKEY_CRM_meta_timeout", DEADLINE_MS, 1) == 0;
+}
+
 char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, const char *images, bool sealed)
 {
     int fd[] = {memfd_create("reason", MFD_CLOEXEC), give_text("OCF_RESKEY_config", xml),
@@ -277,12 +289,10 @@ char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, con
     int status = -1;
     pid_t pid = 0;
     size_t len = 0;
+    bool prepared = fd[0] >= 0 && fd[1] >= 0 && fd[2] >= 0;
 
-    if (fd[0] >= 0 && fd[1] >= 0 && fd[2] >= 0 &&
-        client_call(c, "node libvirt", client_args("node", NULL, NULL), &how, &e) == 0 &&
-        setenv("OCF_RESKEY_image_check", mode, 1) == 0 &&
-        setenv("OCF_RESKEY_images_sealed", sealed ? "1" : "0", 1) == 0 &&
-        setenv("OCF_RESKEY_CRM_meta_timeout", DEADLINE_MS, 1) == 0 &&
+    if (prepared && client_call(c, "node libvirt", client_args("node", NULL, NULL), &how, &e) == 0 &&
+        set_image_check_parameters(mode, sealed) &&
         run_agent(out_text(how, "agent"), "images", fd[0], &fd[3], &pid) == 0) {
         text = read_all(fd[3], KEPT_MAX, &len);
         (void)close(fd[3]); /* stops an agent whose output exceeds the limit */
@@ -335,6 +345,13 @@ static int give_lines(const char *variable, struct json_object *lines)
     return b.failed ? -1 : give_text(variable, (const char *)b.data);
 }
 
+static bool set_relocate_parameters(const char *uri, int64_t limit)
+{
+    return setenv("OCF_RESKEY_hypervisor", uri, 1) == 0 &&
+           setenv("OCF_RESKEY_limit", cli_format("%" PRId64, limit).text, 1) == 0 &&
+           unsetenv("OCF_RESKEY_CRM_meta_timeout") == 0;
+}
+
 int libvirt_relocate(struct cli *c, const char *xml, struct json_object *paths, int64_t limit)
 {
     AUTO_CLOSE int err = memfd_create("reason", MFD_CLOEXEC), config = give_text("OCF_RESKEY_config", xml),
@@ -343,11 +360,9 @@ int libvirt_relocate(struct cli *c, const char *xml, struct json_object *paths, 
     char why[TEXT_MAX] = "cannot run clusterd's VM resource agent";
     int rc = libvirt_find(c, NULL, &how), out = -1, status = -1;
     pid_t pid = 0;
+    bool prepared = rc == 0 && err >= 0 && config >= 0 && list >= 0;
 
-    if (rc == 0 && err >= 0 && config >= 0 && list >= 0 &&
-        setenv("OCF_RESKEY_hypervisor", out_text(how, "uri"), 1) == 0 &&
-        setenv("OCF_RESKEY_limit", cli_format("%" PRId64, limit).text, 1) == 0 &&
-        unsetenv("OCF_RESKEY_CRM_meta_timeout") == 0 &&
+    if (prepared && set_relocate_parameters(out_text(how, "uri"), limit) &&
         run_agent(out_text(how, "agent"), "relocate", err, &out, &pid) == 0) {
         follow_copy(c, out);
         (void)waitpid(pid, &status, 0);

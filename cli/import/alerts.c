@@ -34,9 +34,16 @@ static bool is_plain_alert(struct json_object *a)
             return false;
         }
     }
-    return path != NULL && path[0] == '/' && path[1] != '\0' && strlen(path) < 256 && import_plain(path) &&
-           (recipient == NULL ||
-            (recipient[0] != '\0' && strlen(recipient) < 256 && import_plain(recipient)));
+    if (path == NULL || path[0] != '/' || path[1] == '\0') {
+        return false;
+    }
+    if (strlen(path) >= 256 || !import_plain(path)) {
+        return false;
+    }
+    if (recipient == NULL) {
+        return true;
+    }
+    return recipient[0] != '\0' && strlen(recipient) < 256 && import_plain(recipient);
 }
 
 static void put_alert(struct import *im, struct json_object *a)

@@ -65,9 +65,13 @@ bool image_list_next(const char **at, struct image_entry *out)
     unsigned kind = 0;
     char word[16];
 
-    if (p == NULL || !read_field(&p, word, sizeof word) || !read_field(&p, out->target, sizeof out->target) ||
-        !read_number(&p, &out->inode) || !read_number(&p, &out->mtime_ns) ||
-        !read_text(&p, out->path, sizeof out->path) || *p == ',' || out->path[0] == '\0') {
+    if (p == NULL || !read_field(&p, word, sizeof word) || !read_field(&p, out->target, sizeof out->target)) {
+        return false;
+    }
+    if (!read_number(&p, &out->inode) || !read_number(&p, &out->mtime_ns)) {
+        return false;
+    }
+    if (!read_text(&p, out->path, sizeof out->path) || *p == ',' || out->path[0] == '\0') {
         return false;
     }
     while (kind < IMAGE_KINDS && strcmp(word, kinds[kind]) != 0) {

@@ -61,8 +61,13 @@ bool claim_may_be_received(const struct state *s, const struct vm *vm, uint32_t 
 {
     const struct claim *c = &vm->claim[0];
 
-    return s->level >= QUICK_WARM_LEVEL && vm->claims == 1 && c->node == node && c->half && !c->halted &&
-           c->from == 0 && vm->saved.tag == 0 && vm->saved.path[0] != '\0' && !vm_is_cut_off(s, vm, node);
+    if (s->level < QUICK_WARM_LEVEL || vm->claims != 1 || c->node != node) {
+        return false;
+    }
+    if (!c->half || c->halted || c->from != 0) {
+        return false;
+    }
+    return vm->saved.tag == 0 && vm->saved.path[0] != '\0' && !vm_is_cut_off(s, vm, node);
 }
 
 bool claim_saved_from(const struct vm *vm, uint32_t node, uint64_t save)

@@ -461,17 +461,31 @@ static void tell_unmovable(const char *why, struct buf *said)
               why);
 }
 
+static bool is_on_cluster_volume(const struct domain_need *need, const struct admission *in)
+{
+    char adapted[1024];
+
+    return is_below(need->name, in->volume_dir) ||
+           adapt_path(need->name, in->volume_dir, in->volume, in->volumes, adapted) ||
+           adapt_device(need->name, in->volume, in->volumes) != NULL;
+}
+
+static bool is_reported_as_local(const struct domain_need *need)
+{
+    if (need->kind == NEED_SERVED || need->kind == NEED_PARENT || need->kind == NEED_NETDEV ||
+        need->kind == NEED_NETWORK) {
+        return false;
+    }
+    return need->kind != NEED_IMAGE || !need->optional;
+}
+
 void domain_tell_needs(const struct domain_needs *n, const struct admission *in, struct buf *said)
 {
     for (size_t i = 0; i < n->n; i++) {
         const struct domain_need *need = &n->v[i];
         char line[1024];
 
-        if (is_below(need->name, in->volume_dir) ||
-            adapt_path(need->name, in->volume_dir, in->volume, in->volumes, line) ||
-            adapt_device(need->name, in->volume, in->volumes) != NULL || need_is_packaged(need->name) ||
-            need->kind == NEED_SERVED || need->kind == NEED_PARENT || need->kind == NEED_NETDEV ||
-            need->kind == NEED_NETWORK || (need->kind == NEED_IMAGE && need->optional)) {
+        if (is_on_cluster_volume(need, in) || need_is_packaged(need->name) || !is_reported_as_local(need)) {
             continue;
         }
         (void)snprintf(

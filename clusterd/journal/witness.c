@@ -133,8 +133,13 @@ static bool format_is_due(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
 
-    return j->role == JOURNAL_LEADER && j->opened && !w->look_due && !w->strange && w->answered_ms != 0 &&
-           !wit_usable(j) && (w->formatted == 0 || w->label.incarnation != w->formatted);
+    if (j->role != JOURNAL_LEADER || !j->opened) {
+        return false;
+    }
+    if (w->look_due || w->strange || w->answered_ms == 0 || wit_usable(j)) {
+        return false;
+    }
+    return w->formatted == 0 || w->label.incarnation != w->formatted;
 }
 
 static void format(struct journal *j)

@@ -142,10 +142,14 @@ static bool get_copy(struct rd *r, struct wit_copy *c)
     c->snapshot.chain = rd_hash(r);
     c->snapshot.size = rd_u64(r);
     c->snapshot.digest = rd_hash(r);
-    return c->half <= 1 && c->last >= c->snapshot.index && c->last_term >= c->snapshot.term &&
-           c->last < JOURNAL_TERM_MAX && c->last_term < JOURNAL_TERM_MAX &&
-           c->snapshot.size <= JOURNAL_SNAPSHOT_MAX && c->end % WIT_BLOCK == 0 &&
-           c->end >= wit_padded(c->snapshot.size);
+    if (c->half > 1 || c->last < c->snapshot.index || c->last_term < c->snapshot.term) {
+        return false;
+    }
+    if (c->last >= JOURNAL_TERM_MAX || c->last_term >= JOURNAL_TERM_MAX ||
+        c->snapshot.size > JOURNAL_SNAPSHOT_MAX) {
+        return false;
+    }
+    return c->end % WIT_BLOCK == 0 && c->end >= wit_padded(c->snapshot.size);
 }
 
 static bool get_head(const uint8_t *block, struct wit_head *h)

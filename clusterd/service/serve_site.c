@@ -241,9 +241,13 @@ static bool takes_memory(const struct vm *vm)
 /* Returns true if the VM is off on all nodes, and nothing is about to start it or change its files. */
 static bool is_at_rest(const struct vm *vm)
 {
-    return vm->claims == 0 && vm->job == 0 && vm->op == 0 && vm->unseen == 0 &&
-           (vm->saved.tag == 0 || takes_memory(vm)) && vm->copy == NULL && vm->abroad == ABROAD_NO &&
-           vm->wanted != WANT_RUNNING;
+    if (vm->claims != 0 || vm->job != 0 || vm->op != 0 || vm->unseen != 0) {
+        return false;
+    }
+    if (vm->saved.tag != 0 && !takes_memory(vm)) {
+        return false;
+    }
+    return vm->copy == NULL && vm->abroad == ABROAD_NO && vm->wanted != WANT_RUNNING;
 }
 
 /* Returns false once the VM's exclusive volume is about to be unmounted here, which makes the replication

@@ -443,10 +443,16 @@ static bool takes_spare(const struct call *c, const struct state *s)
     struct spare before, after;
     uint32_t wanted = s->opt.spare_nodes;
 
-    return wanted != 0 && vm != NULL && vm->claims == 0 && vm->op == 0 &&
-           core_spare(s, &c->view.world, NULL, 0, &before) == 0 &&
-           (before.vms == 0 || before.nodes >= wanted) &&
-           core_spare(s, &c->view.world, vm, c->event.to, &after) == 0 && after.nodes < wanted;
+    if (wanted == 0 || vm == NULL || vm->claims != 0 || vm->op != 0) {
+        return false;
+    }
+    if (core_spare(s, &c->view.world, NULL, 0, &before) != 0) {
+        return false;
+    }
+    if (before.vms != 0 && before.nodes < wanted) {
+        return false;
+    }
+    return core_spare(s, &c->view.world, vm, c->event.to, &after) == 0 && after.nodes < wanted;
 }
 
 static int check_spare(struct call *c)

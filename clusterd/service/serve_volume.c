@@ -29,9 +29,16 @@ static bool path_clean(const char *path)
 {
     size_t len = strlen(path);
 
-    return path[0] == '/' && len > 1 && len < PATH_SIZE && path[len - 1] != '/' &&
-           strstr(path, "//") == NULL && strstr(path, "/./") == NULL && strstr(path, "/../") == NULL &&
-           (len < 3 || strcmp(path + len - 3, "/..") != 0) && strcmp(path + len - 2, "/.") != 0;
+    if (path[0] != '/' || len <= 1 || len >= PATH_SIZE || path[len - 1] == '/') {
+        return false;
+    }
+    if (strstr(path, "//") != NULL || strstr(path, "/./") != NULL || strstr(path, "/../") != NULL) {
+        return false;
+    }
+    if (len >= 3 && strcmp(path + len - 3, "/..") == 0) {
+        return false;
+    }
+    return strcmp(path + len - 2, "/.") != 0;
 }
 
 /* Adds the secret's UUID to the event, in libvirt's canonical form. */

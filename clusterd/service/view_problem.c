@@ -202,10 +202,16 @@ static bool is_amiss(const struct view *v, const struct vm *vm)
 {
     const char *state = vm_state_key(v->s, vm);
 
-    return vm->op == 0 && vm->job == 0 && strcmp(state, "unknown") != 0 && !view_start_is_refused(vm) &&
-           !(vm->claims == 0 && view_image_is_deleted(vm)) &&
-           (is_leaving(v, vm) ||
-            (vm->wanted == WANT_RUNNING && !vm->suspended && strcmp(state, "running") != 0));
+    if (vm->op != 0 || vm->job != 0 || strcmp(state, "unknown") == 0) {
+        return false;
+    }
+    if (view_start_is_refused(vm) || (vm->claims == 0 && view_image_is_deleted(vm))) {
+        return false;
+    }
+    if (is_leaving(v, vm)) {
+        return true;
+    }
+    return vm->wanted == WANT_RUNNING && !vm->suspended && strcmp(state, "running") != 0;
 }
 
 /* A VM without a waiting reason or an error is about to be handled automatically, so it is not reported. */

@@ -53,12 +53,21 @@ void view_put_bool(struct json_object *o, const char *key, bool value)
 /* Returns the length of the UTF-8 character at p, or 0 if it is invalid. */
 static size_t utf8_length(const unsigned char *p)
 {
-    size_t n = p[0] < 0x80 ? 1 : p[0] >= 0xc2 && p[0] < 0xe0 ? 2 : p[0] >= 0xe0 && p[0] < 0xf0 ? 3 : 4;
+    size_t n;
 
-    if (p[0] >= 0xf5 || (p[0] >= 0x80 && p[0] < 0xc2) || (p[0] == 0xe0 && p[1] < 0xa0) ||
-        (p[0] == 0xed && p[1] > 0x9f) || (p[0] == 0xf0 && p[1] < 0x90) || (p[0] == 0xf4 && p[1] > 0x8f)) {
+    if (p[0] < 0x80) {
+        return 1;
+    }
+    if (p[0] < 0xc2 || p[0] >= 0xf5) { /* not a first byte */
         return 0;
     }
+    if ((p[0] == 0xe0 && p[1] < 0xa0) || (p[0] == 0xf0 && p[1] < 0x90)) { /* overlong encoding */
+        return 0;
+    }
+    if ((p[0] == 0xed && p[1] > 0x9f) || (p[0] == 0xf4 && p[1] > 0x8f)) { /* a surrogate, or above U+10FFFF */
+        return 0;
+    }
+    n = p[0] < 0xe0 ? 2 : p[0] < 0xf0 ? 3 : 4;
     for (size_t i = 1; i < n; i++) {
         if ((p[i] & 0xc0) != 0x80) {
             return 0;

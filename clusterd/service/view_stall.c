@@ -168,10 +168,14 @@ static int64_t stalled_since(const struct view *v, const struct scan *scan, cons
     int64_t since = later(op->started_ms, op->job_ms), patience = WAIT_STALL_MS;
     const struct job *j;
 
-    /* The excluded kinds of operation have their own problems, with better hints. */
-    if (op->state >= OPS_DONE || since == 0 || scan->now_ms - since < JOB_STALL_MS || op->kind == OP_DRAIN ||
-        op->kind == OP_FENCE || op->kind == OP_NODE_ADD || op->kind == OP_ROLLING ||
-        open_parts(v->s, op, &since) != 0) {
+    if (op->state >= OPS_DONE || since == 0 || scan->now_ms - since < JOB_STALL_MS) {
+        return 0;
+    }
+    /* These kinds of operation have their own problems, with better hints. */
+    if (op->kind == OP_DRAIN || op->kind == OP_FENCE || op->kind == OP_NODE_ADD || op->kind == OP_ROLLING) {
+        return 0;
+    }
+    if (open_parts(v->s, op, &since) != 0) {
         return 0;
     }
     j = op->state == OPS_RUNNING ? job_of(v->s, op) : NULL;

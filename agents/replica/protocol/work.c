@@ -58,11 +58,20 @@ static bool read_vm(struct json_object *o, struct work_vm *v)
     v->limit = message_number(o, "limit");
     v->begin_ms = (int64_t)message_number(o, "begin_ms");
     v->proven_ms = (int64_t)message_number(o, "proven_ms");
-    return text(o, "name", v->name, sizeof v->name) && name_valid(v->name) &&
-           text(o, "priority", v->priority, sizeof v->priority) && text(o, "uuid", v->uuid, sizeof v->uuid) &&
-           v->uuid[0] != '\0' && text(o, "site", v->site, sizeof v->site) &&
-           text(o, "hours", v->hours, sizeof v->hours) && text(o, "address", v->address, sizeof v->address) &&
-           text(o, "memory", v->memory, sizeof v->memory) && text(o, "disks", v->disks, sizeof v->disks) &&
+    if (!text(o, "name", v->name, sizeof v->name) || !name_valid(v->name)) {
+        return false;
+    }
+    if (!text(o, "priority", v->priority, sizeof v->priority)) {
+        return false;
+    }
+    if (!text(o, "uuid", v->uuid, sizeof v->uuid) || v->uuid[0] == '\0') {
+        return false;
+    }
+    if (!text(o, "site", v->site, sizeof v->site) || !text(o, "hours", v->hours, sizeof v->hours) ||
+        !text(o, "address", v->address, sizeof v->address)) {
+        return false;
+    }
+    return text(o, "memory", v->memory, sizeof v->memory) && text(o, "disks", v->disks, sizeof v->disks) &&
            text(o, "folder", v->folder, sizeof v->folder);
 }
 

@@ -89,11 +89,16 @@ bool schedule_may_copy(const struct schedule *s)
  * (H1). */
 static bool may_send(const struct turn *t, const struct work_vm *vm)
 {
-    if (vm->leaving) {
-        return !vm->paused && t->told;
+    if (vm->paused) {
+        return false;
     }
-    return !vm->paused && (vm->running || (vm->off && !t->whole)) &&
-           (vm->asked == 0 || (vm->wish != 0 && vm->off && t->wanted));
+    if (vm->leaving) {
+        return t->told;
+    }
+    if (!vm->running && (!vm->off || t->whole)) {
+        return false;
+    }
+    return vm->asked == 0 || (vm->wish != 0 && vm->off && t->wanted);
 }
 
 static bool is_due(const struct turn *t, const struct work *w, int64_t now)

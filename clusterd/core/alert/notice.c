@@ -356,9 +356,12 @@ static void judge_quorum(const struct apply *a, const struct before *b, struct n
 /* Entries about alerts cause no notices, because each delivery would otherwise trigger another one. */
 static bool is_about_alerts(const struct event *e, const struct before *b)
 {
-    return b->job.kind == JOB_ALERT || (e->kind == EV_JOB && e->num == JOB_ALERT) ||
-           (e->kind == EV_DEADLINE && e->num == DL_ALERT) || e->kind == EV_CMD_ALERT_ADD ||
-           e->kind == EV_CMD_ALERT_REMOVE || e->kind == EV_CMD_ALERT_TEST;
+    bool job = b->job.kind == JOB_ALERT || (e->kind == EV_JOB && e->num == JOB_ALERT);
+    bool deadline = e->kind == EV_DEADLINE && e->num == DL_ALERT;
+    bool command =
+        e->kind == EV_CMD_ALERT_ADD || e->kind == EV_CMD_ALERT_REMOVE || e->kind == EV_CMD_ALERT_TEST;
+
+    return job || deadline || command;
 }
 
 int notice_end(struct apply *a, const struct before *b)

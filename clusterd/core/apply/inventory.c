@@ -64,12 +64,25 @@ static void vm_ended_by_itself(struct apply *a, const struct node *n, struct vm 
  */
 static bool is_suspended(const struct apply *a, const struct vm *vm, const struct claim *c)
 {
-    return a->s->level >= 3 && vm->claims == 1 && c->ran && !c->half && c->from == 0 &&
-           c->placeholders == PLACEHOLDERS_NONE && /* D13: libvirt reports a paused arrival in the same way */
-           (c->obs == OBS_RUNNING || (c->obs == OBS_UNKNOWN && c->arrived == 0)) && vm->saved.tag == 0 &&
-           (vm->op == vm_move_waits(a->s, vm) ||
-            (a->s->level >= REPLICA_LIVE_LEVEL && vm_goes_live(a->s, vm))) &&
-           (vm->copy == NULL || !vm->copy->unsettled);
+    if (a->s->level < 3 || vm->claims != 1) {
+        return false;
+    }
+    if (!c->ran || c->half || c->from != 0) {
+        return false;
+    }
+    if (c->placeholders != PLACEHOLDERS_NONE) { /* D13: libvirt reports a paused arrival in the same way */
+        return false;
+    }
+    if (c->obs != OBS_RUNNING && (c->obs != OBS_UNKNOWN || c->arrived != 0)) {
+        return false;
+    }
+    if (vm->saved.tag != 0) {
+        return false;
+    }
+    if (vm->op != vm_move_waits(a->s, vm) && (a->s->level < REPLICA_LIVE_LEVEL || !vm_goes_live(a->s, vm))) {
+        return false;
+    }
+    return vm->copy == NULL || !vm->copy->unsettled;
 }
 
 /* Whether the node reports that it paused the VM because it lost quorum (W5). */
@@ -182,10 +195,22 @@ static bool says_nothing_new(const struct node *n, const struct vm *vm, const ch
 {
     const struct claim *c = &vm->claim[0];
 
-    return how != NULL && obs_from_key(how) == OBS_RUNNING && vm->claims == 1 && c->node == n->id &&
-           c->obs == OBS_RUNNING && c->from == 0 && c->arrived == 0 && (vm->unseen & NODE_BIT(n->id)) == 0 &&
-           vm->owner == n->id && vm->tries == 0 && vm->error[0] == '\0' && vm->saved.tag == 0 &&
-           vm->saved.path[0] == '\0';
+    if (how == NULL || obs_from_key(how) != OBS_RUNNING) {
+        return false;
+    }
+    if (vm->claims != 1 || c->node != n->id || c->obs != OBS_RUNNING) {
+        return false;
+    }
+    if (c->from != 0 || c->arrived != 0) {
+        return false;
+    }
+    if ((vm->unseen & NODE_BIT(n->id)) != 0 || vm->owner != n->id) {
+        return false;
+    }
+    if (vm->tries != 0 || vm->error[0] != '\0') {
+        return false;
+    }
+    return vm->saved.tag == 0 && vm->saved.path[0] == '\0';
 }
 
 /* Applies an inventory's report on one VM. `how` is NULL if the inventory does not list the VM. */
@@ -227,6 +252,14 @@ void vm_note_end(struct apply *a, struct vm *vm, const char *cause, const char *
     }
 }
 
+static bool stop_report_is_current(const struct event *e, const struct node *n, const struct vm *vm)
+{
+    if (e->origin != n->id || (n->state != NODE_JOINING && n->state != NODE_ONLINE)) {
+        return false;
+    }
+    return vm->job == 0 && e->index >= vm->changed;
+}
+
 /* Applies a report that a VM has stopped. It acts like an inventory without the VM, but adds the cause
  * (C1). */
 int apply_vm_ended(struct apply *a)
@@ -241,8 +274,7 @@ int apply_vm_ended(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (n == NULL || e->origin != n->id || (n->state != NODE_JOINING && n->state != NODE_ONLINE) ||
-        c == NULL || cause == NULL || vm->job != 0 || e->index < vm->changed) {
+    if (n == NULL || c == NULL || cause == NULL || !stop_report_is_current(e, n, vm)) {
         return reject(a, RC_REFUSED,
                       "the report that VM '%s' stopped on node %u is ignored, because it does not match the "
                       "current cluster state",

@@ -15,19 +15,23 @@ void exclusive_added(const struct state *s, struct volume *v)
     }
 }
 
+static bool may_use_disks_on_node(const struct state *s, const struct vm *vm, uint32_t node)
+{
+    const struct job *j = vm->job != 0 ? state_job(s, vm->job) : NULL;
+    const struct claim *c = vm_claim(vm, node);
+
+    if ((c != NULL && c->placeholders != PLACEHOLDERS_OPEN) || (vm->unseen & NODE_BIT(node)) != 0) {
+        return true;
+    }
+    return (j != NULL && j->node == node) || (vm->copy != NULL && vm->copy->agent_on == node);
+}
+
 const struct vm *exclusive_user(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
-        const struct job *j = vm->job != 0 ? state_job(s, vm->job) : NULL;
-        const struct claim *c = vm_claim(vm, node);
 
-        if (copy_uses(s, vm, v, node)) {
-            return vm;
-        }
-        if (vm_is_on(vm, v) &&
-            ((c != NULL && c->placeholders != PLACEHOLDERS_OPEN) || (vm->unseen & NODE_BIT(node)) != 0 ||
-             (j != NULL && j->node == node) || (vm->copy != NULL && vm->copy->agent_on == node))) {
+        if (copy_uses(s, vm, v, node) || (vm_is_on(vm, v) && may_use_disks_on_node(s, vm, node))) {
             return vm;
         }
     }

@@ -225,13 +225,17 @@ static uint32_t follows_to(const struct decide *d, const struct volume_group *g,
                            const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
-    bool is_clear = vm->claims == 1 && (c->obs == OBS_RUNNING || c->obs == OBS_PAUSED) && !c->half &&
-                    vm->saved.tag == 0 && (vm->copy == NULL || !vm->copy->unsettled);
 
-    return node != 0 && is_clear && vm->op == 0 && vm->job == 0 && vm->wanted == WANT_RUNNING &&
-                   is_left_behind(g, vm, node) && decide_ready(d, c->node)
-               ? node
-               : 0;
+    if (node == 0 || vm->claims != 1 || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) {
+        return 0;
+    }
+    if (c->half || vm->saved.tag != 0 || (vm->copy != NULL && vm->copy->unsettled)) {
+        return 0;
+    }
+    if (vm->op != 0 || vm->job != 0 || vm->wanted != WANT_RUNNING) {
+        return 0;
+    }
+    return is_left_behind(g, vm, node) && decide_ready(d, c->node) ? node : 0;
 }
 
 bool exclusive_must_follow(const struct decide *d, const struct vm *vm)
@@ -321,12 +325,19 @@ uint32_t exclusive_destination(const struct decide *d, const struct volume *v)
     return node;
 }
 
-node_set exclusive_targets(const struct decide *d, const struct vm *vm, const struct volume *v)
+static bool leaves_with_volume(const struct decide *d, const struct vm *vm)
 {
     const struct op *o = vm_migration(d->s, vm);
-    bool leaves = o != NULL ? vm->claims == 1 && vm->claim[0].node == o->from && (o->flags & EVF_LOSS) == 0
-                            : vm->op == 0 && (vm->claims == 1 || vm->wanted != WANT_RUNNING) &&
-                                  together_takes_volume(d->s, vm);
+
+    if (o != NULL) {
+        return vm->claims == 1 && vm->claim[0].node == o->from && (o->flags & EVF_LOSS) == 0;
+    }
+    return vm->op == 0 && (vm->claims == 1 || vm->wanted != WANT_RUNNING) && together_takes_volume(d->s, vm);
+}
+
+node_set exclusive_targets(const struct decide *d, const struct vm *vm, const struct volume *v)
+{
+    bool leaves = leaves_with_volume(d, vm);
     uint32_t node;
 
     if (d->s->level < EXCLUSIVE_MOVE_LEVEL || !leaves || v->online == 0 || v->held != v->online) {

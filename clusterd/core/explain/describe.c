@@ -129,11 +129,13 @@ static void describe_command(const struct state *s, const struct event *e, char 
                       : (e->flags & EVF_FORCE) == 0 ? ""
                       : e->kind == EV_CMD_FENCE_ADD ? " --replace"
                                                     : " --force";
+    bool names_node = e->node != 0 && e->subject[0] == '\0';
+    const char *object = names_node ? node_name(s, e->node) : e->subject;
+    const char *space = names_node || e->subject[0] != '\0' ? " " : "";
     size_t len;
 
-    text_format(out, size, "%s%s%s%s%s%s%s%s", event_key(e->kind), e->subject[0] ? " " : "", e->subject,
-                e->node && !e->subject[0] ? " " : "", e->node && !e->subject[0] ? node_name(s, e->node) : "",
-                e->to ? " to " : "", e->to ? node_name(s, e->to) : "", how);
+    text_format(out, size, "%s%s%s%s%s%s", event_key(e->kind), space, object, e->to ? " to " : "",
+                e->to ? node_name(s, e->to) : "", how);
     if (e->kind == EV_CMD_OP_CANCEL || e->kind == EV_CMD_OP_PAUSE || e->kind == EV_CMD_OP_RESUME ||
         e->kind == EV_CMD_RULE_REMOVE) {
         text_format(out, size, "%s %llu", event_key(e->kind), (unsigned long long)e->id);

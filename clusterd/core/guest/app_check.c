@@ -45,6 +45,20 @@ static void find_others(struct apply *a, struct vm *vm)
     }
 }
 
+static bool check_result_is_current(const struct event *e, const struct vm *vm, const char *check)
+{
+    if (e->node != e->origin || e->num >= CHECK_STATES) {
+        return false;
+    }
+    if (check == NULL || check[0] == '\0' || strcmp(check, vm->set.check) != 0) {
+        return false;
+    }
+    if (vm->claims != 1 || vm->claim[0].node != e->node || vm->claim[0].obs != OBS_RUNNING) {
+        return false;
+    }
+    return vm->job == 0 && e->index >= vm->changed;
+}
+
 int apply_vm_check(struct apply *a)
 {
     const struct event *e = a->e;
@@ -54,9 +68,7 @@ int apply_vm_check(struct apply *a)
     if (vm == NULL) {
         return a->out->rc;
     }
-    if (e->node != e->origin || e->num >= CHECK_STATES || check == NULL || check[0] == '\0' ||
-        strcmp(check, vm->set.check) != 0 || vm->claims != 1 || vm->claim[0].node != e->node ||
-        vm->claim[0].obs != OBS_RUNNING || vm->job != 0 || e->index < vm->changed) {
+    if (!check_result_is_current(e, vm, check)) {
         return reject(a, RC_REFUSED,
                       "the result of an application check is ignored, because VM '%s' has changed since",
                       vm->name);

@@ -29,13 +29,28 @@ const char *optimize_waits(const struct state *s)
 
 bool optimize_can_move(const struct decide *d, const struct vm *vm)
 {
-    return member_obstacle(d->s, vm) == NULL &&
-           (vm->set.migration == MIG_AUTO || vm->set.migration == MIG_LIVE) && vm->wanted == WANT_RUNNING &&
-           vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->op == 0 && vm->job == 0 && !vm->wait &&
-           vm->copy == NULL && vm->abroad == ABROAD_NO && vm->fixed[0] == '\0' && vm_stuck_live(vm) == NULL &&
-           !place_has_rule(vm, RULE_TOGETHER) && (d->live_closed & NODE_BIT(vm->claim[0].node)) == 0 &&
-           vm_exclusive(d->s, vm) == NULL && !vm_is_last_copy(d->s, vm, NULL) &&
-           vm_lost_volume(d->s, vm, vm->claim[0].node) == NULL;
+    if (member_obstacle(d->s, vm) != NULL) {
+        return false;
+    }
+    if (vm->set.migration != MIG_AUTO && vm->set.migration != MIG_LIVE) {
+        return false;
+    }
+    if (vm->wanted != WANT_RUNNING || vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING) {
+        return false;
+    }
+    if (vm->op != 0 || vm->job != 0 || vm->wait || vm->copy != NULL) {
+        return false;
+    }
+    if (vm->abroad != ABROAD_NO || vm->fixed[0] != '\0' || vm_stuck_live(vm) != NULL) {
+        return false;
+    }
+    if (place_has_rule(vm, RULE_TOGETHER) || (d->live_closed & NODE_BIT(vm->claim[0].node)) != 0) {
+        return false;
+    }
+    if (vm_exclusive(d->s, vm) != NULL || vm_is_last_copy(d->s, vm, NULL)) {
+        return false;
+    }
+    return vm_lost_volume(d->s, vm, vm->claim[0].node) == NULL;
 }
 
 bool optimize_may_move(const struct decide *d, const struct vm *vm)

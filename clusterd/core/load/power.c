@@ -111,6 +111,21 @@ static bool is_wanted_by_a_vm(const struct decide *d, uint32_t node)
     return false;
 }
 
+/* Such a node has joined, but may still be mounting volumes. */
+static bool has_just_woken(const struct decide *d, uint32_t id)
+{
+    const struct node *n = &d->s->node[id];
+    int64_t ms = d->w->loads->wall_ms - n->sleep.changed_ms;
+
+    if (n->id == 0 || n->sleep.state != SLEEP_AWAKE || n->mode != MODE_ACTIVE) {
+        return false;
+    }
+    if (n->sleep.changed_ms == 0 || (d->w->present & NODE_BIT(id)) == 0) {
+        return false;
+    }
+    return ms >= 0 && ms < load_interval_ms(&d->s->opt);
+}
+
 /* Writes why the sleeping node must be woken, or "" if it need not be. Waking nodes count as available. */
 static void say_why_needed(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
@@ -118,16 +133,10 @@ static void say_why_needed(const struct decide *d, uint32_t node, char why[TEXT_
     node_set coming = nodes_in(s, SLEEP_WAKING);
     const char *what = NULL;
 
-    for (uint32_t id = 1; id <= NODES_MAX;
-         id++) { /* also count newly joined nodes that may still be mounting volumes */
-        const struct node *n = &s->node[id];
-        int64_t ms = d->w->loads->wall_ms - n->sleep.changed_ms;
-
-        coming |= n->id != 0 && n->sleep.state == SLEEP_AWAKE && n->mode == MODE_ACTIVE &&
-                          n->sleep.changed_ms != 0 && (d->w->present & NODE_BIT(id)) != 0 && ms >= 0 &&
-                          ms < load_interval_ms(&s->opt)
-                      ? NODE_BIT(id)
-                      : 0;
+    for (uint32_t id = 1; id <= NODES_MAX; id++) {
+        if (has_just_woken(d, id)) {
+            coming |= NODE_BIT(id);
+        }
     }
     what = !sleep_keeps_quorum(s, coming, 0) ? "votes for quorum"
                                              : lacks(s, needed(d), d->open | coming, WAKE_PERCENT);
@@ -192,6 +201,18 @@ bool power_may_sleep(const struct state *s, const struct world *w, const struct 
     return may;
 }
 
+/* Whether the node is changing its power state, or did so too recently. */
+static bool power_state_is_settling(const struct node *n, int64_t wall_ms, uint64_t window)
+{
+    int64_t ms = wall_ms - n->sleep.changed_ms;
+    bool awake = n->sleep.state == SLEEP_AWAKE;
+
+    if (!awake && n->state != NODE_OFFLINE) {
+        return true;
+    }
+    return n->sleep.changed_ms != 0 && ms >= 0 && (uint64_t)ms < window * (awake ? CALM_WINDOWS : 1);
+}
+
 /* Whether every running node has been measured for long enough, and no VM waits for CPU or memory. */
 static bool is_calm(const struct decide *d)
 {
@@ -201,11 +222,8 @@ static bool is_calm(const struct decide *d)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = &d->s->node[id];
         const struct node_load *load = load_of_node(l, &d->s->opt, id);
-        int64_t ms = l->wall_ms - n->sleep.changed_ms;
 
-        if (n->id != 0 && ((n->sleep.state != SLEEP_AWAKE && n->state != NODE_OFFLINE) ||
-                           (n->sleep.changed_ms != 0 && ms >= 0 &&
-                            (uint64_t)ms < window * (n->sleep.state == SLEEP_AWAKE ? CALM_WINDOWS : 1)))) {
+        if (n->id != 0 && power_state_is_settling(n, l->wall_ms, window)) {
             return false;
         }
         if ((d->open & NODE_BIT(id)) != 0 &&

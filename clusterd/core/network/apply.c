@@ -9,9 +9,11 @@
 /* Whether the subnet is a loopback range, or a link-local range, whose addresses need an interface name. */
 static bool is_of_one_host(const struct subnet *net)
 {
-    return net->six ? (net->bytes[0] == 0xfe && (net->bytes[1] & 0xc0) == 0x80) ||
-                          (net->prefix == 128 && net->bytes[0] == 0 && net->bytes[15] <= 1)
-                    : net->bytes[0] == 127 || (net->bytes[0] == 169 && net->bytes[1] == 254);
+    const unsigned char *b = net->bytes;
+    bool loopback = net->six ? net->prefix == 128 && b[0] == 0 && b[15] <= 1 : b[0] == 127;
+    bool link_local = net->six ? b[0] == 0xfe && (b[1] & 0xc0) == 0x80 : b[0] == 169 && b[1] == 254;
+
+    return loopback || link_local;
 }
 
 static int check_subnet(struct apply *a, char text[SUBNET_SIZE])

@@ -50,15 +50,25 @@ static int decided(struct apply *a)
     return 0;
 }
 
+/* A confirmation applies only to the loss for which it was given (N1, S3). */
+static bool confirmation_is_current(const struct state *s, const struct node *n, const struct op *o)
+{
+    if (o->kind != OP_CONFIRM || o->node != n->id || o->state >= OPS_DONE) {
+        return false;
+    }
+    if (n->state != NODE_UNCLEAN && !node_may_come(s, n)) {
+        return false;
+    }
+    return n->loss < o->id && !op_is_refuted(o);
+}
+
 int apply_node_confirmed(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
     struct op *o = state_op(a->s, a->e->id);
     bool cold = n != NULL && node_may_come(a->s, n);
 
-    /* A confirmation applies only to the loss for which it was given (N1, S3). */
-    if (n == NULL || o == NULL || o->kind != OP_CONFIRM || o->node != n->id || o->state >= OPS_DONE ||
-        (n->state != NODE_UNCLEAN && !node_may_come(a->s, n)) || n->loss >= o->id || op_is_refuted(o)) {
+    if (n == NULL || o == NULL || !confirmation_is_current(a->s, n, o)) {
         return reject(a, RC_REFUSED,
                       "the confirmation that node %u is powered off is out of date, and is ignored",
                       a->e->node);

@@ -155,8 +155,13 @@ bool drain_goes_otherwise(struct decide *d, const struct vm *vm, const struct op
     const struct op *drain = state_op(d->s, o->parent);
     enum exit_way way = vm->leaves.way;
 
-    if (drain == NULL || drain->kind != OP_DRAIN || drain->by_ms == 0 || o->state != OPS_QUEUED ||
-        !is_foreseen(d->s, drain) || way == way_of(o->kind) || (way != WAY_QUICK && way != WAY_STOP)) {
+    if (drain == NULL || drain->kind != OP_DRAIN || drain->by_ms == 0) {
+        return false;
+    }
+    if (o->state != OPS_QUEUED || !is_foreseen(d->s, drain)) {
+        return false;
+    }
+    if (way == way_of(o->kind) || (way != WAY_QUICK && way != WAY_STOP)) {
         return false;
     }
     decide_op_end(d, o, OPS_CANCELLED,

@@ -107,10 +107,19 @@ bool would_stay_off(const struct decide *d, const struct vm *vm)
  * restarted, because they would otherwise lose power. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    return strcmp(drain->blocked, "shutdown") == 0 && !vm_is_last_copy(d->s, vm, NULL) && /* D11 */
-           (!rolling_owns(d->s, drain) || rolling_may_stop(d->s, vm)) &&                  /* N8 */
-           vm->tries < drain_tries(d, vm, drain) + DRAIN_TRIES && /* limited attempts (L2) */
-           (drain->phase != DRAIN_HOST_STAYS || !would_stay_off(d, vm));
+    if (strcmp(drain->blocked, "shutdown") != 0) {
+        return false;
+    }
+    if (vm_is_last_copy(d->s, vm, NULL)) { /* D11 */
+        return false;
+    }
+    if (rolling_owns(d->s, drain) && !rolling_may_stop(d->s, vm)) { /* N8 */
+        return false;
+    }
+    if (vm->tries >= drain_tries(d, vm, drain) + DRAIN_TRIES) { /* limited attempts (L2) */
+        return false;
+    }
+    return drain->phase != DRAIN_HOST_STAYS || !would_stay_off(d, vm);
 }
 
 /* Returns the operation by which the VM should leave, assuming that it can be saved (REQ-F5). Returns
@@ -179,9 +188,12 @@ node_set drain_tried(const struct decide *d, const struct vm *vm, const struct o
 
 bool half_stays(const struct vm *vm)
 {
-    return vm->unclear_looks >= UNCLEAR_LOOKS_MAX ||
-           ((vm->claims > 1 || (vm->claims == 1 && vm->claim[0].obs != OBS_RUNNING)) && vm->op == 0 &&
-            vm->wait && vm->unclear_looks == 0 && vm->tries >= DRAIN_TRIES);
+    bool has_leftover = vm->claims > 1 || (vm->claims == 1 && vm->claim[0].obs != OBS_RUNNING);
+
+    if (vm->unclear_looks >= UNCLEAR_LOOKS_MAX) {
+        return true;
+    }
+    return has_leftover && vm->op == 0 && vm->wait && vm->unclear_looks == 0 && vm->tries >= DRAIN_TRIES;
 }
 
 static const char *drain_obstacle(const struct decide *d, const struct vm *vm)

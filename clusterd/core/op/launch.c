@@ -146,9 +146,13 @@ bool starts_nowhere(const struct decide *d, const struct vm *vm)
     bool soon = false;
     char why[TEXT_SIZE];
 
-    return vm->claims == 0 && vm->op == 0 &&
-           (!vm_comes_back(vm) || d->s->disarm.index != 0 || vm->tries >= DRAIN_TRIES ||
-            (place_of(d, vm, &p, &soon, why) == 0 && !soon && place_back(d, vm, vm->owner, 0) == 0));
+    if (vm->claims != 0 || vm->op != 0) {
+        return false;
+    }
+    if (!vm_comes_back(vm) || d->s->disarm.index != 0 || vm->tries >= DRAIN_TRIES) {
+        return true;
+    }
+    return place_of(d, vm, &p, &soon, why) == 0 && !soon && place_back(d, vm, vm->owner, 0) == 0;
 }
 
 void bring_up(struct decide *d, const struct vm *vm, const struct op *o)

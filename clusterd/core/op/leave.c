@@ -273,6 +273,19 @@ void away_note_waste(struct apply *a, struct vm *vm)
     vm->copy = c;
 }
 
+/* Whether the job's result shows that the external host has the VM. `there` is the VM's state on that host.
+ */
+static bool result_confirms_hand_over(const struct event *e, const struct job *j, const char *there)
+{
+    if (e->num != 0) {
+        return false;
+    }
+    if (j->kind == JOB_HAND_OVER) {
+        return e->obs == OBS_ABSENT;
+    }
+    return j->kind == JOB_ASK && (strcmp(there, "running") == 0 || strcmp(there, "off") == 0);
+}
+
 void away_result(struct apply *a, struct vm *vm, const struct job *j)
 {
     const char *there = event_get(a->e, "there"), *host = event_get(a->e, "host");
@@ -288,10 +301,7 @@ void away_result(struct apply *a, struct vm *vm, const struct job *j)
     if (vm->abroad == ABROAD_GOES && strcmp(there, "absent") == 0) {
         vm->abroad = ABROAD_NO; /* the external host confirms that the VM is absent (H1) */
         text_copy(vm->abroad_text, sizeof vm->abroad_text, "");
-    } else if (vm->abroad == ABROAD_GOES &&
-               ((j->kind == JOB_HAND_OVER && a->e->num == 0 && a->e->obs == OBS_ABSENT) ||
-                (j->kind == JOB_ASK && a->e->num == 0 &&
-                 (strcmp(there, "running") == 0 || strcmp(there, "off") == 0)))) {
+    } else if (vm->abroad == ABROAD_GOES && result_confirms_hand_over(a->e, j, there)) {
         vm->abroad = ABROAD_GONE;
         text_copy(
             vm->abroad_text, sizeof vm->abroad_text,

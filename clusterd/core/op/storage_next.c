@@ -92,13 +92,19 @@ uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes)
 {
     uint32_t prefer = vm->claims ? vm->claim[0].node : vm->owner, best = 0;
     bool group = copy_has_group(d->s, vm->copy), there = vm->claims != 0 && group;
+    bool needs_devices = !deletes || group;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        bool fits = decide_ready(d, id) && core_ailment(d->w, id) == NULL && (!there || id == prefer) &&
-                    ((deletes && !group) || copy_finds_devices(d->s, vm, id)) &&
-                    copy_unverified_volume(d->s, vm, id) == NULL;
-
-        if (fits && (best == 0 || rank(d, id, prefer) > rank(d, best, prefer))) {
+        if (!decide_ready(d, id) || core_ailment(d->w, id) != NULL || (there && id != prefer)) {
+            continue;
+        }
+        if (needs_devices && !copy_finds_devices(d->s, vm, id)) {
+            continue;
+        }
+        if (copy_unverified_volume(d->s, vm, id) != NULL) {
+            continue;
+        }
+        if (best == 0 || rank(d, id, prefer) > rank(d, best, prefer)) {
             best = id;
         }
     }

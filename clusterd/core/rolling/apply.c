@@ -266,6 +266,19 @@ static int begin_drain(struct apply *a, struct node *n)
     return 0;
 }
 
+static bool step_decision_is_current(const struct apply *a, const struct op *o, const struct node *n)
+{
+    const struct rolling *u = &a->s->rolling;
+
+    if (o->id != a->e->id || u->step_index != a->e->index || a->e->num >= ROLLING_STEPS) {
+        return false;
+    }
+    if (u->node != 0 && u->node != n->id) {
+        return false;
+    }
+    return !op_has_job(a->s, o->id);
+}
+
 int apply_rolling_step(struct apply *a)
 {
     const struct event *e = a->e;
@@ -273,8 +286,7 @@ int apply_rolling_step(struct apply *a)
     struct node *n = state_node(a->s, e->node);
     struct op *o = rolling_running(a->s);
 
-    if (o == NULL || o->id != e->id || u->step_index != e->index || e->num >= ROLLING_STEPS || n == NULL ||
-        (u->node != 0 && u->node != n->id) || op_has_job(a->s, o->id)) {
+    if (o == NULL || n == NULL || !step_decision_is_current(a, o, n)) {
         return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
     }
     if (e->num == ROLLING_DRAIN && begin_drain(a, n) != 0) {
@@ -328,6 +340,23 @@ bool job_is_of_rolling(enum job_kind kind)
     return job_row(kind)->time == TIME_UPDATE;
 }
 
+/* Whether the current step still needs this job. `n` is the host being updated, or NULL. */
+static bool job_matches_step(const struct apply *a, const struct node *n, enum job_kind kind)
+{
+    const struct rolling *u = &a->s->rolling;
+
+    if (n == NULL || a->e->id != u->op || rolling_table[u->step].job != kind) {
+        return false;
+    }
+    if (u->outcome != STEP_OPEN || op_has_job(a->s, u->op)) {
+        return false;
+    }
+    if (kind != JOB_CANARY && a->e->node != n->id) {
+        return false;
+    }
+    return kind != JOB_HOST_REBOOT || n->booted <= u->step_index;
+}
+
 int rolling_apply_job(struct apply *a, enum job_kind kind)
 {
     struct rolling *u = &a->s->rolling;
@@ -335,9 +364,7 @@ int rolling_apply_job(struct apply *a, enum job_kind kind)
     bool changes = kind == JOB_HOST_INSTALL || kind == JOB_HOST_REBOOT;
     char why[TEXT_SIZE];
 
-    if (n == NULL || a->e->id != u->op || rolling_table[u->step].job != kind || u->outcome != STEP_OPEN ||
-        op_has_job(a->s, u->op) || (kind != JOB_CANARY && a->e->node != n->id) ||
-        (kind == JOB_HOST_REBOOT && n->booted > u->step_index)) {
+    if (!job_matches_step(a, n, kind)) {
         return reject(a, RC_REFUSED, "the update is no longer at the step that this decision follows");
     }
     if (changes && rolling_host_is_needed(a->s, n, why)) { /* the state may have changed (N8) */

@@ -188,9 +188,14 @@ bool copy_is_due(const struct state *s, const struct vm *vm)
     if (c->unsettled) {
         return vm->claims == 1;
     }
-    return vm->op == 0 && ((copy_has_later(c) && vm->claims == 0 && vm->wanted == WANT_STOPPED &&
-                            vm->saved.tag == 0 && vm->unseen == 0) ||
-                           (c->agent_on == 0 && copy_waste(s, vm, NULL) > 0));
+    if (vm->op != 0) {
+        return false;
+    }
+    if (copy_has_later(c) && vm->claims == 0 && vm->wanted == WANT_STOPPED && vm->saved.tag == 0 &&
+        vm->unseen == 0) {
+        return true;
+    }
+    return c->agent_on == 0 && copy_waste(s, vm, NULL) > 0;
 }
 
 static uint64_t lesser(uint64_t a, uint64_t b)

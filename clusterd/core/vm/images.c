@@ -329,9 +329,19 @@ bool images_job_is_guarded(const struct state *s, const struct vm *vm, enum job_
 {
     const struct op *o = state_op(s, vm->op);
 
-    return (kind == JOB_STOP || kind == JOB_SAVE || kind == JOB_MIGRATE) && o != NULL &&
-           (ends_qemu(o) || o->kind == OP_STORAGE) && vm->claims > 0 && vm->claim[0].node == node &&
-           !vm->claim[0].half && (vm->claims == 1 || kind != JOB_STOP) && vm->claim[0].obs != OBS_INCOMING;
+    if (kind != JOB_STOP && kind != JOB_SAVE && kind != JOB_MIGRATE) {
+        return false;
+    }
+    if (o == NULL || !(ends_qemu(o) || o->kind == OP_STORAGE)) {
+        return false;
+    }
+    if (vm->claims == 0 || vm->claim[0].node != node || vm->claim[0].half) {
+        return false;
+    }
+    if (vm->claims != 1 && kind == JOB_STOP) {
+        return false;
+    }
+    return vm->claim[0].obs != OBS_INCOMING;
 }
 
 int images_check_job(struct apply *a, const struct vm *vm, enum job_kind kind)

@@ -264,18 +264,27 @@ bool vm_leaves_loss(const struct state *s, const struct vm *vm, uint32_t node)
 
 /* ---- consequences for the node ---- */
 
+static bool node_is_failing(const struct state *s, const struct node *n)
+{
+    const struct op *o = state_op(s, n->op);
+
+    if (n->state != NODE_ONLINE && n->state != NODE_OFFLINE) {
+        return true;
+    }
+    if (n->state == NODE_OFFLINE && n->fenced) {
+        return true;
+    }
+    return o != NULL && o->kind == OP_DRAIN && (o->flags & EVF_LOSS) != 0;
+}
+
 /* Returns another node that is lost, still offline after fencing, or being drained after storage loss.
  * Only one failing node is handled at a time. */
 static const struct node *other_trouble(const struct state *s, const struct node *n)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *m = state_node(s, id);
-        const struct op *o = m != NULL ? state_op(s, m->op) : NULL;
 
-        if (m != NULL && m != n &&
-            ((m->state != NODE_ONLINE && m->state != NODE_OFFLINE) ||
-             (m->state == NODE_OFFLINE && m->fenced) ||
-             (o != NULL && o->kind == OP_DRAIN && (o->flags & EVF_LOSS) != 0))) {
+        if (m != NULL && m != n && node_is_failing(s, m)) {
             return m;
         }
     }

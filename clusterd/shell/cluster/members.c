@@ -141,10 +141,14 @@ static void drive_changes(struct members *ms)
                                                                   : JOURNAL_EV_MEMBER_REMOVE};
         bool wanted = o->kind == OP_NODE_ADD;
 
-        if ((o->kind != OP_NODE_ADD && o->kind != OP_NODE_REMOVE) || o->state >= OPS_DONE ||
-            state_node(ms->replica->st, o->node) == NULL ||
-            replica_has_member(ms->replica, o->node) == wanted ||
-            (wanted && state_unlisted(ms->replica->st) != NULL)) {
+        if ((o->kind != OP_NODE_ADD && o->kind != OP_NODE_REMOVE) || o->state >= OPS_DONE) {
+            continue;
+        }
+        if (state_node(ms->replica->st, o->node) == NULL ||
+            replica_has_member(ms->replica, o->node) == wanted) {
+            continue;
+        }
+        if (wanted && state_unlisted(ms->replica->st) != NULL) {
             continue;
         }
         ev.member.node = o->node;

@@ -47,17 +47,32 @@ static uint32_t wanted_ms(const struct watchdog *w)
     return lease_whole_ms(w->lease) + port(w)->timeout_ms;
 }
 
+static bool announcement_is_due(const struct watchdog *w, const struct node *self, uint32_t wanted)
+{
+    if (self == NULL || (self->state != NODE_ONLINE && self->state != NODE_JOINING)) {
+        return false;
+    }
+    if (self->armed_ms == wanted || w->replica->st->level < event_level(EV_NODE_ARMED)) {
+        return false;
+    }
+    if (w->base->leaving || w->base->now < w->again_ms) {
+        return false;
+    }
+    if (proposal_waits(w->proposals, EV_NODE_ARMED) || !replica_is_current(w->replica)) {
+        return false;
+    }
+    /* Until a heartbeat is answered, the previous announcement stays. */
+    return wanted == 0 || w->pulse->held_ms != 0;
+}
+
 static void promise(struct watchdog *w)
 {
     const struct node *self = replica_self(w->replica);
     uint32_t wanted = wanted_ms(w);
     struct event e;
 
-    if (self == NULL || (self->state != NODE_ONLINE && self->state != NODE_JOINING) ||
-        self->armed_ms == wanted || w->replica->st->level < event_level(EV_NODE_ARMED) || w->base->leaving ||
-        w->base->now < w->again_ms || proposal_waits(w->proposals, EV_NODE_ARMED) ||
-        !replica_is_current(w->replica) || (wanted != 0 && w->pulse->held_ms == 0)) {
-        return; /* until a heartbeat is answered, the previous announcement stays */
+    if (!announcement_is_due(w, self, wanted)) {
+        return;
     }
     event_init(&e, EV_NODE_ARMED);
     e.node = w->base->cfg.self;

@@ -223,6 +223,23 @@ static int put_userspace(const struct proposals *q, struct event *e)
     return n != 0 ? event_putf(e, "userspace", "%llu", (unsigned long long)n) : 0;
 }
 
+/* Fills in EV_NODE_UP. Returns false if out of memory. */
+static bool put_node_facts(struct proposals *q, struct event *e, uint64_t after)
+{
+    if (event_put(e, "name", q->base->cfg.name) != 0 || event_put(e, "boot", q->base->cfg.boot) != 0) {
+        return false;
+    }
+    if (event_putf(e, "memory_mib", "%llu", (unsigned long long)q->base->cfg.memory_mib) != 0 ||
+        event_putf(e, "cpus", "%u", q->base->cfg.cpus) != 0) {
+        return false;
+    }
+    if (event_putf(e, "feature_level", "%u", q->base->cfg.feature_level) != 0 ||
+        event_putf(e, "after", "%llu", (unsigned long long)after) != 0) {
+        return false;
+    }
+    return put_userspace(q, e) == 0 && event_put(e, "version", PACKAGE_VERSION) == 0;
+}
+
 /* Proposes EV_NODE_UP until the state shows this daemon's session as joining or online. */
 static void announce(struct proposals *q)
 {
@@ -235,9 +252,16 @@ static void announce(struct proposals *q)
     while (waits != NULL && waits->kind != EV_NODE_UP) {
         waits = waits->next;
     }
-    if (!replica_is_current(q->replica) || q->base->leaving ||
-        (known && (n->state == NODE_JOINING || n->state == NODE_ONLINE)) ||
-        (waits != NULL ? known || q->up_after == after : q->base->now < q->up_ms)) {
+    if (!replica_is_current(q->replica) || q->base->leaving) {
+        return;
+    }
+    if (known && (n->state == NODE_JOINING || n->state == NODE_ONLINE)) {
+        return;
+    }
+    if (waits != NULL && (known || q->up_after == after)) {
+        return;
+    }
+    if (waits == NULL && q->base->now < q->up_ms) {
         return;
     }
     if (q->announced && !known && n != NULL && n->session != 0) {
@@ -247,12 +271,7 @@ static void announce(struct proposals *q)
     }
     event_init(&e, EV_NODE_UP);
     e.node = q->base->cfg.self;
-    if (event_put(&e, "name", q->base->cfg.name) == 0 && event_put(&e, "boot", q->base->cfg.boot) == 0 &&
-        event_putf(&e, "memory_mib", "%llu", (unsigned long long)q->base->cfg.memory_mib) == 0 &&
-        event_putf(&e, "cpus", "%u", q->base->cfg.cpus) == 0 &&
-        event_putf(&e, "feature_level", "%u", q->base->cfg.feature_level) == 0 &&
-        event_putf(&e, "after", "%llu", (unsigned long long)after) == 0 && put_userspace(q, &e) == 0 &&
-        event_put(&e, "version", PACKAGE_VERSION) == 0) {
+    if (put_node_facts(q, &e, after)) {
         if (waits != NULL) {
             e.origin = q->base->cfg.self;
             e.session = q->base->cfg.session;
@@ -273,10 +292,14 @@ static void announce_address(struct proposals *q)
     const struct node *n = replica_self(q->replica);
     struct event e;
 
-    if (n == NULL || q->base->cfg.address[0] == '\0' ||
-        (strcmp(n->address, q->base->cfg.address) == 0 &&
-         (n->userspace == q->base->cfg.userspace || q->replica->st->level < 3)) ||
-        q->replica->st->level < event_level(EV_NODE_ADDRESS) || !replica_is_current(q->replica) ||
+    if (n == NULL || q->base->cfg.address[0] == '\0') {
+        return;
+    }
+    if (strcmp(n->address, q->base->cfg.address) == 0 &&
+        (n->userspace == q->base->cfg.userspace || q->replica->st->level < 3)) {
+        return;
+    }
+    if (q->replica->st->level < event_level(EV_NODE_ADDRESS) || !replica_is_current(q->replica) ||
         q->base->leaving || proposal_waits(q, EV_NODE_ADDRESS)) {
         return;
     }

@@ -74,6 +74,29 @@ static void judge_tls(const struct certificates *c, const char *serials, char tr
     }
 }
 
+static bool status_has_changed(const struct node *self, const char *serials, const char *trouble, bool no_tls)
+{
+    if (strcmp(self->certificate, trouble) != 0 || self->no_tls != no_tls) {
+        return true;
+    }
+    return serials[0] != '\0' && strcmp(self->serials, serials) != 0;
+}
+
+static bool propose_status(struct certificates *c, struct event *e, const char *serials, const char *trouble,
+                           bool no_tls)
+{
+    if (serials[0] != '\0' && event_put(e, "serials", serials) != 0) {
+        return false;
+    }
+    if (no_tls && event_put(e, "tls", "no") != 0) {
+        return false;
+    }
+    if (trouble[0] != '\0' && event_set_text(e, trouble) != 0) {
+        return false;
+    }
+    return propose(c->proposals, e, 0) == 0;
+}
+
 static void certificates_done(void *module, struct run *r, const struct run_result *res)
 {
     struct certificates *c = module;
@@ -96,12 +119,8 @@ static void certificates_done(void *module, struct run *r, const struct run_resu
         c->look_ms = c->base->now + (trouble[0] == '\0' ? CHECK_MS : WANT_MS);
         no_tls = trouble[0] != '\0' && serials[0] == '\0';
     }
-    if (self != NULL && !r->cancelled &&
-        (strcmp(self->certificate, trouble) != 0 || self->no_tls != no_tls ||
-         (serials[0] && strcmp(self->serials, serials) != 0)) &&
-        ((serials[0] != '\0' && event_put(&e, "serials", serials) != 0) ||
-         (no_tls && event_put(&e, "tls", "no") != 0) ||
-         (trouble[0] != '\0' && event_set_text(&e, trouble) != 0) || propose(c->proposals, &e, 0) != 0)) {
+    if (self != NULL && !r->cancelled && status_has_changed(self, serials, trouble, no_tls) &&
+        !propose_status(c, &e, serials, trouble, no_tls)) {
         base_fail(c->base, "cannot report the status of this host's certificates to the cluster");
     }
     event_fini(&e);

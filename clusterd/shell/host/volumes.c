@@ -185,9 +185,13 @@ static bool is_timed(const struct volumes *vs, const struct volume *v)
         return false;
     }
     now_ms = vs->base->p.clock.wall_ms(vs->base->p.clock.ctx);
-    return st->level >= 7 && st->opt.start_latency_ms != 0 && st->opt.starts_per_volume != 0 &&
-           volume_has_files(v) && now_ms >= v->starts_ms && now_ms - v->starts_ms < 2 * BOOT_MS &&
-           reports(vs, v) && is_here(vs, v) && may_look(vs);
+    if (st->level < 7 || st->opt.start_latency_ms == 0 || st->opt.starts_per_volume == 0) {
+        return false;
+    }
+    if (!volume_has_files(v) || now_ms < v->starts_ms || now_ms - v->starts_ms >= 2 * BOOT_MS) {
+        return false;
+    }
+    return reports(vs, v) && is_here(vs, v) && may_look(vs);
 }
 
 void volumes_consider(struct volumes *vs)

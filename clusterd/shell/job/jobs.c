@@ -205,6 +205,17 @@ static bool cancel_for_mount(struct jobs *js, struct run *r)
     return v != NULL;
 }
 
+static bool sends_to_lost_node(const struct run *r, const struct node *to)
+{
+    bool copies = job_row(r->job.kind)->time == TIME_COPY;
+    bool warm = r->job.kind == JOB_SAVE && (r->job.flags & EVF_WARM) != 0;
+
+    if (r->job.kind != JOB_MIGRATE && !copies && !warm) {
+        return false;
+    }
+    return to != NULL && (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE);
+}
+
 /* A migration to a lost node, or a cancelled one, would otherwise run until its timeout. Cancelling it
  * lets the VM continue on the source (S6). The VM's state is checked afterwards as usual. */
 void jobs_cancel(struct jobs *js)
@@ -216,7 +227,6 @@ void jobs_cancel(struct jobs *js)
                                   ? state_vm(js->replica->st, r->job.subject)
                                   : NULL;
         bool copies = job_row(r->job.kind)->time == TIME_COPY;
-        bool warm = r->job.kind == JOB_SAVE && (r->job.flags & EVF_WARM) != 0;
 
         if (r->purpose == RUN_RECEIVE) {
             cancel_receiving(js, r);
@@ -255,9 +265,8 @@ void jobs_cancel(struct jobs *js)
                      "aborting the live migration of VM '%s': another VM on its exclusive volume is staying",
                      vm->name);
             run_cancel(js->runs, r);
-        } else if (((r->job.kind == JOB_MIGRATE || copies || warm) && to != NULL &&
-                    (to->state == NODE_UNCLEAN || to->state == NODE_OFFLINE)) ||
-                   cancel_interrupts(js, r) || (o != NULL && copies && o->state >= OPS_DONE)) {
+        } else if (sends_to_lost_node(r, to) || cancel_interrupts(js, r) ||
+                   (o != NULL && copies && o->state >= OPS_DONE)) {
             base_log(js->base, LOG_L_NOTICE, "aborting job %s '%s': %s", job_row(r->job.kind)->word,
                      r->job.subject, o != NULL && o->cancel ? "cancelled" : "the target node is lost");
             run_cancel(js->runs, r);

@@ -141,9 +141,13 @@ bool inventory_owed(const struct inventory *inv)
 
 static bool may_look(const struct inventory *inv)
 {
-    return !inv->runs->inventory && (!inv->base->leaving || inventory_owed(inv)) &&
-           replica_self(inv->replica) != NULL && replica_is_current(inv->replica) &&
-           !proposal_waits(inv->proposals, EV_INVENTORY) && !proposal_waits(inv->proposals, EV_VM_ENDED) &&
+    if (inv->runs->inventory || (inv->base->leaving && !inventory_owed(inv))) {
+        return false;
+    }
+    if (replica_self(inv->replica) == NULL || !replica_is_current(inv->replica)) {
+        return false;
+    }
+    return !proposal_waits(inv->proposals, EV_INVENTORY) && !proposal_waits(inv->proposals, EV_VM_ENDED) &&
            !proposal_waits(inv->proposals, EV_NODE_UP);
 }
 
