@@ -209,10 +209,13 @@ static bool has_answered(int fd)
 static void await(const struct lanes *l, struct pollfd *p, bool *answers)
 {
     long until = ocf_now_ms() + ANSWER_MS;
-    unsigned open = l->n - 1;
+    unsigned open = 0;
 
-    while (open > 0 && !answers[0] && ocf_now_ms() < until) {
-        if (poll(p, l->n - 1, (int)(until - ocf_now_ms())) <= 0) {
+    for (unsigned i = 0; i + 1 < l->n; i++) {
+        open += p[i].fd >= 0;
+    }
+    for (long left = ANSWER_MS; open > 0 && !answers[0] && left > 0; left = until - ocf_now_ms()) {
+        if (poll(p, l->n - 1, (int)left) <= 0) {
             continue;
         }
         for (unsigned i = 0; i + 1 < l->n; i++) {
