@@ -166,33 +166,28 @@ static bool hex(const char *w, size_t len, uint64_t *out)
     return true;
 }
 
-/* Decodes %XX escapes. The caller frees the result. Returns NULL for an invalid escape, or if memory runs
- * out. */
-static char *unescape(const char *w, size_t len)
+/* Decodes %XX escapes into `text`, which has len + 1 bytes. Returns false for an invalid escape. */
+static bool unescape(const char *w, size_t len, char *text)
 {
-    char *text = malloc(len + 1);
     uint64_t byte;
     size_t n = 0;
 
-    for (size_t i = 0; text != NULL && i < len; i++) {
+    for (size_t i = 0; i < len; i++) {
         text[n++] = w[i];
         if (w[i] == '%') {
             if (len - i < 3 || !hex(w + i + 1, 2, &byte) || byte < ' ') {
-                free(text);
-                return NULL;
+                return false;
             }
             text[n - 1] = (char)byte;
             i += 2;
         }
     }
-    if (text != NULL) {
-        text[n] = '\0';
-    }
-    return text;
+    text[n] = '\0';
+    return true;
 }
 
 /* Parses the cause of a stop: "cause=WORD" or "why=TEXT". */
-static bool parse_end(const char *w, size_t len, struct listed_vm *vm)
+static bool parse_end(const char *w, size_t len, struct listed_vm *vm, bool *no_memory)
 {
     if (len > 6 && len - 6 < sizeof vm->cause && memcmp(w, "cause=", 6) == 0) {
         memcpy(vm->cause, w + 6, len - 6);
@@ -200,14 +195,15 @@ static bool parse_end(const char *w, size_t len, struct listed_vm *vm)
         return true;
     }
     if (len > 4 && memcmp(w, "why=", 4) == 0 && vm->why == NULL) {
-        vm->why = unescape(w + 4, len - 4);
-        return vm->why != NULL;
+        vm->why = malloc(len - 4 + 1);
+        *no_memory = vm->why == NULL;
+        return vm->why != NULL && unescape(w + 4, len - 4, vm->why);
     }
     return false;
 }
 
 /* Parses the optional words at the end of a VM's line. */
-static bool parse_marks(const char *at, const char *end, struct listed_vm *vm)
+static bool parse_marks(const char *at, const char *end, struct listed_vm *vm, bool *no_memory)
 {
     const char *w;
     size_t len;
@@ -221,7 +217,7 @@ static bool parse_marks(const char *at, const char *end, struct listed_vm *vm)
             vm->defined = true;
         } else if (len > 4 && memcmp(w, "rev=", 4) == 0 && hex(w + 4, len - 4, &vm->rev)) {
             continue;
-        } else if (!parse_end(w, len, vm)) {
+        } else if (!parse_end(w, len, vm, no_memory)) {
             return false;
         }
     }
@@ -237,7 +233,7 @@ static bool starts(const char *line, const char *end, const char *with)
 
 /* Parses "UUID STATE NAME pid=PID lock=free|held [rev=HEX] [marked] [autostart] [defined] [cause=WORD
  * why=TEXT]". */
-static bool parse_vm(const char *at, const char *end, struct listed_vm *vm)
+static bool parse_vm(const char *at, const char *end, struct listed_vm *vm, bool *no_memory)
 {
     const char *w;
     size_t len;
@@ -265,7 +261,7 @@ static bool parse_vm(const char *at, const char *end, struct listed_vm *vm)
     if (!number(*w == '-' ? w + 1 : w, *w == '-' ? len - 1 : len, &pid) || !word(&at, end, &w, &len)) {
         return false;
     }
-    if (!parse_marks(at, end, vm)) {
+    if (!parse_marks(at, end, vm, no_memory)) {
         return false;
     }
     if (word_is(w, len, "lock=held")) {
@@ -275,7 +271,8 @@ static bool parse_vm(const char *at, const char *end, struct listed_vm *vm)
     return word_is(w, len, "lock=free");
 }
 
-static bool parse_line(struct listing *list, unsigned *cap, const char *line, const char *end, bool *ended)
+static bool parse_line(struct listing *list, unsigned *cap, const char *line, const char *end, bool *ended,
+                       bool *no_memory)
 {
     unsigned n;
 
@@ -291,17 +288,18 @@ static bool parse_line(struct listing *list, unsigned *cap, const char *line, co
         struct listed_vm *vm = realloc(list->vm, more * sizeof *vm);
 
         if (vm == NULL) {
+            *no_memory = true;
             return false;
         }
         list->vm = vm;
         *cap = more;
     }
     memset(&list->vm[list->n], 0, sizeof list->vm[0]);
-    return parse_vm(line + 3, end,
-                    &list->vm[list->n++]); /* counted even on failure, so that its text is freed */
+    /* The VM is counted even on failure, so that its text is freed. */
+    return parse_vm(line + 3, end, &list->vm[list->n++], no_memory);
 }
 
-static bool parse(const char *text, struct listing *list, unsigned *lines)
+static bool parse(const char *text, struct listing *list, unsigned *lines, bool *no_memory)
 {
     unsigned cap = 0;
     bool ended = false;
@@ -313,7 +311,7 @@ static bool parse(const char *text, struct listing *list, unsigned *lines)
             return false;
         }
         if (++*lines > 1) {
-            if (!parse_line(list, &cap, line, end, &ended)) {
+            if (!parse_line(list, &cap, line, end, &ended, no_memory)) {
                 return false;
             }
         } else if (word_is(line, (size_t)(end - line), "libvirt: ok")) {
@@ -329,10 +327,14 @@ static bool parse(const char *text, struct listing *list, unsigned *lines)
 int listing_parse(const char *text, struct listing *out, struct err *err)
 {
     unsigned lines = 0;
+    bool no_memory = false;
 
     memset(out, 0, sizeof *out);
-    if (!parse(text, out, &lines)) {
+    if (!parse(text, out, &lines, &no_memory)) {
         listing_fini(out);
+        if (no_memory) {
+            return err_set(err, RC_NO_MEMORY, "out of memory");
+        }
         return err_set(err, RC_BAD_INPUT, "cannot parse line %u of the agent's list of VMs on this host",
                        lines);
     }

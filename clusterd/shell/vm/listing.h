@@ -27,8 +27,8 @@ struct listing {
     struct listed_vm *vm; /* owned; sorted by uuid */
 };
 
-/* Parses the agent's untrusted output. Returns 0, or RC_BAD_INPUT if the output is invalid or memory runs
- * out. *out is empty after a failure. */
+/* Parses the agent's untrusted output. Returns 0, RC_BAD_INPUT or RC_NO_MEMORY. *out is empty after a
+ * failure. */
 int listing_parse(const char *text, struct listing *out, struct err *err);
 void listing_fini(struct listing *list);
 bool listing_has(const struct listing *list, const char *uuid);
