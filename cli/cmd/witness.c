@@ -138,7 +138,9 @@ static int wait_until_gone(struct cli *c)
                             "online nodes have quorum without it");
             over = true;
         } else if (over && rc == 0 && !output_document(c, q, NULL)) {
-            printf("witness removed\n");
+            puts(out_is_null(q, "witness")
+                     ? "witness removed"
+                     : "witness removal requested; to check its progress: clusterctl quorum");
         }
         if (over) {
             return rc;
