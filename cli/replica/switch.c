@@ -182,8 +182,9 @@ void switch_end(struct cli *c, struct json_object *replica, bool taken)
 
     put_bool(args, "taken", taken);
     if (switch_call(c, "unwish", args, &answer, &err) != 0) {
-        cli_note(c, "%s: cannot notify site '%s' that the failover was cancelled: %s",
-                 out_text(replica, "vm"), out_text(replica, "site"), err.msg);
+        cli_note(c, "%s: cannot notify site '%s' that %s: %s", out_text(replica, "vm"),
+                 out_text(replica, "site"),
+                 taken ? "this site has taken over the VM" : "the failover was cancelled", err.msg);
     }
 }
 
