@@ -289,14 +289,17 @@ static void print_list(struct json_object *backups)
     table_print(t, 0);
 }
 
-/* Whether the cluster has a VM with this name. Also true if the query fails for another reason. */
-static bool has_vm(struct cli *c, const char *name)
+/* Whether the cluster has a VM with this name. If the query fails, returns false and sets `failure`. */
+static bool has_vm(struct cli *c, const char *name, struct err *failure)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct err err = ERR_INIT;
-    bool has = client_call(c, "vm show", client_args("vm", name, NULL), &vm, &err) != RC_NOT_FOUND;
+    int rc = client_call(c, "vm show", client_args("vm", name, NULL), &vm, &err);
 
-    return has;
+    if (rc != 0 && rc != RC_NOT_FOUND) {
+        *failure = err;
+    }
+    return rc == 0;
 }
 
 /* Chooses the volume for the restored disks: --volume, else the volume of the backup's first disk, else
@@ -381,10 +384,14 @@ static int restore(struct cli *c, struct json_object *backup, struct json_object
                *name = cli_value(c, "name") != NULL ? cli_value(c, "name") : old;
     struct json_object *request, *answer = NULL;
     struct err err = ERR_INIT;
-    bool copy = has_vm(c, old);
+    bool copy = has_vm(c, old, &err);
+    bool name_is_used = err.rc == 0 && has_vm(c, name, &err);
     int rc;
 
-    if (has_vm(c, name)) {
+    if (err.rc != 0) {
+        return cli_fail(c, &err, "cannot restore VM '%s'", name);
+    }
+    if (name_is_used) {
         return cli_refuse(c, RC_REFUSED,
                           "restore under another name with --name NAME, or remove the existing VM first",
                           "VM '%s' already exists in this cluster", name);
