@@ -150,8 +150,10 @@ void ssh_login(const char *const *host, unsigned n, struct err *err)
     int rc;
 
     for (unsigned i = 0; i < n; i++) {
-        if (l == NULL || opened + n > HOSTS_MAX) {
+        if (l == NULL) {
             (void)err_set(&err[i], RC_NO_MEMORY, "out of memory");
+        } else if (opened + n > HOSTS_MAX) {
+            (void)err_set(&err[i], RC_REFUSED, "one command can open at most %d SSH connections", HOSTS_MAX);
         } else if (!is_open(host[i]) && make_folder(&err[i]) && (rc = begin(&l[i], host[i], false)) != 0) {
             (void)err_set(&err[i], RC_FAILED, "cannot run 'ssh': %s", strerror(rc));
         }
