@@ -109,7 +109,8 @@ export const overview = {
         const room = element("p", {class: "note"}), advice = element("p");
         const summary = element("p", {class: "counts"}), todo = element("section", {class: "next"});
         const operations = element("ul", {class: "operations"}), volumes = element("ul", {class: "volumes"});
-        const under_way = element("section", {}, element("h2", {}, "Operations in progress"), operations);
+        const rest = element("p", {class: "note"});
+        const under_way = element("section", {}, element("h2", {}, "Operations in progress"), operations, rest);
         const storage = element("section", {}, element("h2", {}, "Volumes"), volumes);
         const drawOperations = children(operations, operation), drawVolumes = children(volumes, volume);
 
@@ -141,6 +142,8 @@ export const overview = {
             }
             if (change.operations.size || change.cluster) {
                 drawOperations([...live.operations].slice(0, OPERATIONS));
+                rest.textContent = `and ${live.operations.size - OPERATIONS} more`;
+                rest.hidden = live.operations.size <= OPERATIONS;
                 under_way.hidden = !live.operations.size;
             }
             if (change.volumes.size || change.cluster) {
