@@ -1,10 +1,10 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What `clusterctl validate` with the option xml prints (status.rng: validation), as one HTML page that needs nothing
-     else: no scripts, no fonts, no pictures. Hosts that say the same stand together. -->
+<!-- Converts the XML output of `clusterctl validate` (status.rng: validation) to one self-contained HTML page,
+     without scripts, fonts or images. Hosts with the same finding are grouped. -->
 <xsl:stylesheet version="1.0" xmlns:xsl="http://www.w3.org/1999/XSL/Transform">
   <xsl:output method="html" encoding="UTF-8" doctype-system="about:legacy-compat" indent="no"/>
 
-  <!-- No text of a finding has a line feed. -->
+  <!-- A line feed separates the parts of a key, because the text of a finding never contains one. -->
   <xsl:key name="alike" match="test" use="concat(../../@topic, '&#10;', @result, '&#10;', boolean(@host), '&#10;', @test,
                                                  '&#10;', @seen, '&#10;', @remedy)"/>
   <xsl:variable name="report" select="/clusterctl/validation"/>
@@ -72,7 +72,7 @@
     <xsl:if test="$report/@verdict = 'warning'">, with warnings</xsl:if>
   </xsl:template>
 
-  <!-- ✗ ! ✓, and the word for those who hear the page. -->
+  <!-- The result's symbol (✗ ! ✓), with a label for screen readers. -->
   <xsl:template name="mark">
     <xsl:param name="result"/>
     <span class="mark {$result}" role="img" aria-label="{$result}" title="{$result}">
@@ -84,7 +84,7 @@
     </span>
   </xsl:template>
 
-  <!-- The hosts of which the same is said as of this test's. -->
+  <!-- Lists the hosts that have the same finding as this test. -->
   <xsl:template name="of">
     <xsl:if test="@host">
       <xsl:for-each select="key('alike', concat(../../@topic, '&#10;', @result, '&#10;', true(), '&#10;', @test, '&#10;',
@@ -120,7 +120,7 @@
     </xsl:if>
   </xsl:template>
 
-  <!-- Hosts and topics at a glance. A host of which a topic says nothing by itself is as all are, if it answers. -->
+  <!-- A table of hosts and topics. The passed tests that apply to all hosts count for each host that answered. -->
   <xsl:template name="overview">
     <xsl:if test="count($report/hosts/item) > 1 and $report/@verdict != 'passed'">
       <section>
@@ -136,7 +136,7 @@
               </tr>
             </thead>
             <tbody>
-              <!-- Of many hosts those with problems. -->
+              <!-- With more than 12 hosts, lists only those with problems. -->
               <xsl:for-each select="$report/hosts/item[count(../item) &lt;= 12 or
                                     . = $topics/tests/test[@result != 'passed']/@host]">
                 <xsl:variable name="host" select="string(.)"/>
