@@ -15,6 +15,7 @@
 #include "base/qemu.h"
 #include "vm/action.h"
 #include "vm/blockers.h"
+#include "vm/cpu.h"
 #include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/snapshots.h"
@@ -204,6 +205,39 @@ static int check_target(const char *source, const char *target)
     return OCF_SUCCESS;
 }
 
+static int compare_target_cpu(void)
+{
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+    struct err e = ERR_INIT;
+
+    if (virt_open(m.c.route.uri, false, &conn, &e) == RC_OK &&
+        cpu_check_reported(conn, ocf_get("cpu_features"), &e) == RC_OK) {
+        return OCF_SUCCESS;
+    }
+    printf("%s", e.msg);
+    return OCF_ERR_GENERIC;
+}
+
+/* REQ-L9: the target may have rebooted with another CPU or microcode, and not have reported that yet. */
+static int check_target_cpu(const char *target)
+{
+    CLEANUP(buf_fini) struct buf why = BUF_INIT;
+    int code;
+
+    if (*ocf_get("cpu_features") == '\0') {
+        return OCF_SUCCESS;
+    }
+    code = bounded_ask(compare_target_cpu, ocf_left_ms() / 3, &why);
+    if (code == OCF_SUCCESS) {
+        return OCF_SUCCESS;
+    }
+    buf_u8(&why, 0);
+    ocf_say("begun: no");
+    return ocf_fail(OCF_ERR_GENERIC, "cannot migrate VM '%s' to %s: %s", vm.name, target,
+                    code < 0 || why.failed ? "its libvirt did not report its CPU in time"
+                                           : (const char *)why.data);
+}
+
 /*
  * C4: a VM that was started outside of the cluster may write through this host's page cache. Its definition
  * says otherwise, but only from the next start on. D1: so may its disks be others than their names say.
@@ -336,6 +370,7 @@ static int migrate_dom(const char *source, const char *target)
     }
     rc = check_running();
     rc = rc == OCF_SUCCESS ? check_target(source, target) : rc;
+    rc = rc == OCF_SUCCESS ? check_target_cpu(target) : rc;
     rc = rc == OCF_SUCCESS ? check_method() : rc;
     if (rc == OCF_SUCCESS) {
         media_make_optional(m.dom);

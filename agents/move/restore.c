@@ -32,6 +32,7 @@
 #include "disk/image_set.h"
 #include "disk/state.h"
 #include "vm/action.h"
+#include "vm/cpu.h"
 #include "vm/firmware.h"
 #include "vm/tpm.h"
 #include "vm/vm.h"
@@ -464,7 +465,8 @@ static int run_receive(struct action *a)
     if (rc == OCF_SUCCESS && (r.sum == NULL || r.chunk == NULL)) {
         rc = ocf_fail(OCF_ERR_GENERIC, "out of memory");
     }
-    if (rc == OCF_SUCCESS && (receive(&st, &e) != RC_OK || leave_note(&st, NULL, &e) != RC_OK)) {
+    if (rc == OCF_SUCCESS && (cpu_check_reported(a->conn, ocf_get("cpu_features"), &e) != RC_OK ||
+                              receive(&st, &e) != RC_OK || leave_note(&st, NULL, &e) != RC_OK)) {
         undo();
         (void)leave_note(&st, e.msg, NULL);
         growing_reply(f.told, f.tag, GROWING_GIVEN_UP);
@@ -763,6 +765,10 @@ static int restore(struct action *a)
     }
     if (rc == OCF_SUCCESS && (known != RC_OK || check(&st, &e) != RC_OK)) {
         rc = refuse(e.msg);
+    }
+    if (rc == OCF_SUCCESS && cpu_check_reported(a->conn, ocf_get("cpu_features"), &e) != RC_OK) {
+        rc = ocf_fail(OCF_ERR_GENERIC, "cannot restore VM '%s': %s; the saved state is unchanged", vm.name,
+                      e.msg);
     }
     if (rc == OCF_SUCCESS) {
         rc = nobody_writes(&st);

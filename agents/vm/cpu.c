@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/rc.h"
 #include "domain/xml_read.h"
 
 #define X(text) ((const xmlChar *)(text))
@@ -246,6 +247,26 @@ bool cpu_list_missing(const struct cpu *guest, const struct cpu *host, char *out
         }
     }
     return out[0] != '\0';
+}
+
+int cpu_check_reported(virConnectPtr conn, const char *words, struct err *e)
+{
+    CLEANUP(cpu_fini) struct cpu host = {.phys_bits = 0};
+    CLEANUP(cpu_fini) struct cpu guest = {.phys_bits = 0};
+    char word[64], missing[160];
+
+    for (int len = 0; sscanf(words, " %63s%n", word, &len) == 1; words += len) {
+        if (strncmp(word, CPU_PHYS_BITS, strlen(CPU_PHYS_BITS)) == 0) {
+            guest.phys_bits = (unsigned)strtoul(word + strlen(CPU_PHYS_BITS), NULL, 10);
+        } else {
+            cpu_words_add(word, &guest.features);
+        }
+    }
+    if (guest.features.count == 0 || !cpu_read_host(conn, NULL, &host) ||
+        !cpu_list_missing(&guest, &host, missing, sizeof missing)) {
+        return RC_OK;
+    }
+    return err_set(e, RC_REFUSED, "the node's CPU lacks features that the VM uses: %s", missing);
 }
 
 /* Without the attribute, libvirt checks the CPU only of KVM domains. */

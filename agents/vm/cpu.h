@@ -14,6 +14,7 @@
 #include "domain/domain.h"
 
 #define CPU_WORDS_MAX     1024
+#define CPU_PHYS_BITS     "phys-bits="
 #define CPU_USABLE_MODELS "/domainCapabilities/cpu/mode[@name='custom']/model[@usable='yes']"
 
 /* A set of names. Initialize it with zeros. */
@@ -54,7 +55,10 @@ bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host);
 bool cpu_read_guest(virConnectPtr conn, const struct domain *live, const struct cpu *host, struct cpu *guest);
 /* Lists what the guest needs and the host lacks, separated by commas. False if nothing is missing. */
 bool cpu_list_missing(const struct cpu *guest, const struct cpu *host, char *out, size_t size);
-/* The same for a cold start of the definition on this host. */
+/* Compares a guest's CPU, as the words that the action `processors` has reported, with this host's. Returns
+ * RC_OK, also if libvirt does not say, or RC_REFUSED. */
+int cpu_check_reported(virConnectPtr conn, const char *words, struct err *e);
+/* Like cpu_list_missing(), for a cold start of the definition on this host. */
 bool cpu_prevents_start(virConnectPtr conn, const struct domain *d, char *out, size_t size);
 
 #endif

@@ -58,7 +58,7 @@ static void print_cpu(const struct cpu *cpu)
         cpu_words_add(cpu->features.word[i], &words);
     }
     if (cpu->phys_bits != 0) {
-        (void)snprintf(bits, sizeof bits, "phys-bits=%u", cpu->phys_bits);
+        (void)snprintf(bits, sizeof bits, CPU_PHYS_BITS "%u", cpu->phys_bits);
         cpu_words_add(bits, &words);
     }
     print_words("features", &words);

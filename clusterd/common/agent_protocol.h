@@ -194,6 +194,8 @@
       "A CPU model that all hosts support. It replaces the CPU model in the domain XML.")                     \
     X(cpu_flags, OCF_STRING, "", false, false, "CPU flags that are added to cpu_model",                       \
       "The mitigation flags that all hosts support, and their physical address bits as phys-bits=N.")         \
+    X(cpu_features, OCF_STRING, "", false, false, "CPU features that the guest may have seen",                \
+      "A migration or restore is refused if the new host lacks one of these features.")                       \
     X(offers, OCF_STRING, "", false, false, "features that this host has reported",                           \
       "The 'needs' action compares the VM with these words, which the 'processors' action has printed.")      \
     X(detail, OCF_BOOLEAN, "0", false, false, "report why VMs are stopped or paused",                         \

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/rc.h"
 #include "vm/cpu_cluster.h"
 
 #define REQUIRE(name) "<feature policy='require' name='" name "'/>"
@@ -153,6 +154,15 @@ static void running_guests_move_only_to_hosts_with_their_features(void **unused)
     }
 }
 
+static void a_reported_cpu_is_checked_on_its_new_host(void **unused)
+{
+    (void)unused;
+    assert_int_equal(cpu_check_reported(&rome, "avx2 clwb phys-bits=48", NULL), RC_OK);
+    assert_int_equal(cpu_check_reported(&naples, "avx2 clwb phys-bits=48", NULL), RC_REFUSED);
+    assert_int_equal(cpu_check_reported(&rome_encrypted, "avx2 clwb phys-bits=48", NULL), RC_REFUSED);
+    assert_int_equal(cpu_check_reported(&naples, "", NULL), RC_OK);
+}
+
 static void a_start_is_refused_only_if_a_feature_is_missing(void **unused)
 {
     static const struct {
@@ -219,6 +229,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(running_guests_move_only_to_hosts_with_their_features),
+        cmocka_unit_test(a_reported_cpu_is_checked_on_its_new_host),
         cmocka_unit_test(a_start_is_refused_only_if_a_feature_is_missing),
         cmocka_unit_test(the_cluster_model_keeps_what_the_vm_needs),
     };

@@ -152,8 +152,24 @@ static uint64_t saved_tag(const struct jobs *js, const struct vm *vm)
     return vm->saved.tag != 0 || c == NULL ? vm->saved.tag : c->index;
 }
 
+/* REQ-L9: libvirt does not check the CPU of a host-passthrough guest on its new host, and that host's last
+ * report may be from before a reboot. So the agent checks it again. */
+static void put_cpu_features(struct params *param, const struct state *s, const struct vm *vm)
+{
+    const struct processor *cpu = vm->has_host_cpu ? processor_find(s, vm->processor) : NULL;
+    size_t len = cpu != NULL ? strnlen(cpu->features, EVENT_VALUE_MAX) : 0;
+
+    while (len > 0 && cpu->features[len] != '\0' && cpu->features[len] != ' ') {
+        len--; /* a list that is too long for a parameter is cut between words */
+    }
+    if (len > 0) {
+        params_put(param, VM_PARAM(cpu_features), "%.*s", (int)len, cpu->features);
+    }
+}
+
 static void put_restore(struct vm_call *c)
 {
+    put_cpu_features(&c->param, c->st, c->vm);
     put_nodes_off(c);
     params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
     params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)saved_tag(c->js, c->vm));
@@ -280,6 +296,7 @@ static void put_migrate(struct vm_call *c)
     put_files(c);
     params_put(&c->param, META_PARAM(migrate_source), "%s", cfg->name);
     params_put(&c->param, META_PARAM(migrate_target), "%s", replica_node_name(c->js->replica, j->to));
+    put_cpu_features(&c->param, c->st, c->vm);
     put_way(c);
     put_method(c);
     params_put(&c->param, VM_PARAM(migrate_stop_max_ms), "%u", c->vm->set.migrate_downtime_ms);
@@ -540,6 +557,7 @@ int job_run_receive(struct jobs *js, struct run *r, const struct vm *vm)
 
     params_put(&param, VM_PARAM(state_file), "%s", vm->saved.path);
     params_put(&param, VM_PARAM(tag), "%llu", (unsigned long long)r->job.id);
+    put_cpu_features(&param, js->replica->st, vm);
     return run_vm_agent(js->runs, r, vm, "receive", r->job.timeout_ms, &param);
 }
 

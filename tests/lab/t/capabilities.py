@@ -15,11 +15,19 @@ def edit(host, change):
     host.service("libvirtd", "restart")
 
 
+def without(text, feature):
+    return re.sub(rf"(<property name='{re.escape(feature)}' type='boolean' value=)'true'", r"\1'false'", text)
+
+
+def lose_feature(host, feature):
+    edit(host, lambda text: without(text, feature))
+
+
 def grow_old(host):
     """Its CPU lacks some features."""
     def change(text):
         for feature in GONE:
-            text = re.sub(rf"(<property name='{re.escape(feature)}' type='boolean' value=)'true'", r"\1'false'", text)
+            text = without(text, feature)
         for model in ("Nehalem", "Westmere", "Nehalem-v1", "Westmere-v1"):
             text = re.sub(rf"(<cpu type='tcg' name='{model}' typename='[^']*' usable=)'yes'/>",
                           r"\1'no'><blocker name='sse4.2'/></cpu>", text)
