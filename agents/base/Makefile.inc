@@ -3,6 +3,7 @@ libagents_a_SOURCES += \
 	agents/base/files.c agents/base/files.h \
 	agents/base/job.c agents/base/job.h \
 	agents/base/ocf.c agents/base/ocf.h \
+	agents/base/pause.c agents/base/pause.h \
 	agents/base/program.c agents/base/program.h \
 	agents/base/qemu.c agents/base/qemu.h \
 	agents/base/qmp.c agents/base/qmp.h \

@@ -7,11 +7,8 @@
 #include <string.h>
 
 #include "base/ocf.h"
+#include "base/pause.h"
 #include "common/rc.h"
-
-/* An API that had paused the VM, such as a migration, could not resume it. In libvirt's headers since 9.2;
- * the daemon may be newer than they. */
-#define PAUSED_API_ERROR 14
 
 static const struct {
     const char *word;
@@ -146,21 +143,10 @@ static bool is_incoming(virDomainPtr dom)
 
 static enum virt_state paused(virDomainPtr dom, int reason)
 {
-    switch (reason) {
-    case VIR_DOMAIN_PAUSED_MIGRATION:
-        return is_incoming(dom) ? VIRT_INCOMING : VIRT_PAUSED;
-    case VIR_DOMAIN_PAUSED_SAVE:
-        return VIRT_SAVING;
-    case VIR_DOMAIN_PAUSED_STARTING_UP:
-        return VIRT_STARTING;
-    case VIR_DOMAIN_PAUSED_SHUTTING_DOWN:
-        return VIRT_STOPPING;
-    case VIR_DOMAIN_PAUSED_CRASHED:
-    case VIR_DOMAIN_PAUSED_POSTCOPY_FAILED: /* C5: it has gone on at the target, with other disks */
-        return VIRT_CRASHED;
-    default:
-        return VIRT_PAUSED;
+    if (reason == VIR_DOMAIN_PAUSED_MIGRATION && is_incoming(dom)) {
+        return VIRT_INCOMING;
     }
+    return pause_reason_find(reason)->state;
 }
 
 enum virt_state virt_state_of(virDomainPtr dom, int state, int reason)
@@ -239,8 +225,7 @@ bool virt_is_held(virDomainPtr dom)
     int state, reason;
 
     return virDomainGetState(dom, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
-           (reason == VIR_DOMAIN_PAUSED_SAVE || reason == VIR_DOMAIN_PAUSED_DUMP ||
-            reason == VIR_DOMAIN_PAUSED_SNAPSHOT);
+           pause_reason_find(reason)->held;
 }
 
 bool virt_never_switched(const char *why)
@@ -264,9 +249,7 @@ bool virt_may_have_moved(virDomainPtr dom)
     int state, reason;
 
     return virDomainGetState(dom, &state, &reason, 0) < 0 ||
-           (state == VIR_DOMAIN_PAUSED &&
-            (reason == VIR_DOMAIN_PAUSED_MIGRATION || reason == VIR_DOMAIN_PAUSED_UNKNOWN ||
-             reason == PAUSED_API_ERROR));
+           (state == VIR_DOMAIN_PAUSED && pause_reason_find(reason)->may_have_moved);
 }
 
 enum virt_state virt_state(virDomainPtr dom)

@@ -17,6 +17,7 @@
 #include "vm/blockers.h"
 #include "vm/cpu.h"
 #include "vm/definition.h"
+#include "vm/failed_guest.h"
 #include "vm/firmware.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
@@ -356,6 +357,10 @@ static int migrate_dom(const char *source, const char *target)
     enum job_end end;
     int left, rc;
 
+    if (guest_has_failed(m.dom)) {
+        ocf_say("begun: no");
+        return failed_guest_stop(m.dom);
+    }
     /* D8: its disk fails on this host alone. Its memory goes as it is, and finds the disk at the other one.
      */
     m.c.stands_still = ocf_bool("migrate_paused") && virt_has_io_error(m.dom);

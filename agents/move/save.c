@@ -27,6 +27,7 @@
 #include "vm/action.h"
 #include "vm/blockers.h"
 #include "vm/definition.h"
+#include "vm/failed_guest.h"
 #include "vm/snapshots.h"
 #include "vm/vm.h"
 #include "move/growing.h"
@@ -546,6 +547,9 @@ static int save_domain(void)
     enum job_end end;
     int rc;
 
+    if (guest_has_failed(s.dom)) {
+        return failed_guest_stop(s.dom);
+    }
     if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s' in state %s", vm.name, virt_state_word(state));
     }

@@ -16,6 +16,7 @@ agents_VirtualMachine_SOURCES += \
 	agents/vm/definition_compare.c \
 	agents/vm/definition_rename.c \
 	agents/vm/definition_report.c \
+	agents/vm/failed_guest.c agents/vm/failed_guest.h \
 	agents/vm/firmware.c agents/vm/firmware.h \
 	agents/vm/app_answer.c agents/vm/app_answer.h agents/vm/app_checks.c \
 	agents/vm/guests.c \

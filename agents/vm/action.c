@@ -139,6 +139,11 @@ void action_note_stop(void)
     lock_note(lock_fd, "stop");
 }
 
+void action_note_end(const char *cause)
+{
+    lock_note(lock_fd, cause);
+}
+
 /*
  * Before a migration, waits up to a minute for the result of a cancelled stop (S2). The guest may still
  * obey the shutdown request, and the target host would take that for a deliberate shutdown by the VM's

@@ -139,5 +139,7 @@ int action_unmet_launch(struct action *a, enum action_unmet what);
 void action_note_lock(void);
 /* Records that this action has stopped the VM, so that cause.h does not blame an operator. */
 void action_note_stop(void);
+/* Records that this action has stopped the VM for a cause that cause.h must report. */
+void action_note_end(const char *cause);
 
 #endif

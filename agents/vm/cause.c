@@ -47,6 +47,7 @@ struct life {
     long pid;              /* the process that sent the signal */
     char who[64];          /* that process's program, as logged by QEMU */
     char last[LINE_SHOWN]; /* QEMU's last message, which may explain its exit */
+    char kvm[LINE_SHOWN];  /* the last error from KVM */
 };
 
 /* Returns true for a message from QEMU itself. Excludes libvirt's lines, the command line, and QEMU's
@@ -67,11 +68,20 @@ static const char *bare(const char *line)
     return qemu != NULL && colon != NULL && qemu < colon ? colon + 2 : line;
 }
 
+static bool is_kvm_error(const char *line)
+{
+    return strstr(line, "KVM internal error") != NULL || strstr(line, "KVM: ") != NULL ||
+           strstr(line, "kvm run failed") != NULL;
+}
+
 static void read_line(char *line, struct life *life)
 {
     static const char shut[] = ": shutting down, reason=", term[] = ": terminating on signal ";
     const char *said = strstr(line, shut), *ended = strstr(line, term);
 
+    if (is_kvm_error(line)) {
+        (void)snprintf(life->kvm, sizeof life->kvm, "%.*s", LINE_SHOWN - 1, bare(line));
+    }
     if (said != NULL) {
         (void)snprintf(life->reason, sizeof life->reason, "%s", said + sizeof shut - 1);
     } else if (ended != NULL) {
@@ -204,6 +214,18 @@ static bool is_ours(const char *note, const struct cause *c)
            (c->kind == CAUSE_MOVED && strstr(note, "(migrate_to)") != NULL);
 }
 
+/* QEMU logs KVM's error, and then many lines of registers. */
+void cause_of_internal_error(const char *log, struct cause *c)
+{
+    struct life life;
+
+    read_life(log, &life);
+    set(c, CAUSE_INTERNAL_ERROR);
+    if (life.kvm[0] != '\0') {
+        (void)snprintf(c->text, sizeof c->text, "%s; QEMU's log says: %s", causes[c->kind].text, life.kvm);
+    }
+}
+
 bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct cause *c)
 {
     char log[ENDING_TAIL], last[128];
@@ -224,7 +246,9 @@ bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct
         return true; /* the log is from an earlier run */
     }
     cause_in_log(log, c);
-    if (c->kind == CAUSE_CRASHED) {
+    if (c->kind == CAUSE_DESTROYED && strstr(last, cause_word(CAUSE_INTERNAL_ERROR)) != NULL) {
+        cause_of_internal_error(log, c); /* failed_guest.h has stopped it */
+    } else if (c->kind == CAUSE_CRASHED) {
         ask_kernel(name, ended, c);
     } else if ((c->kind == CAUSE_SHUTDOWN || c->kind == CAUSE_SAVED) && by_guests(uuid, began, ended)) {
         set(c, CAUSE_HOST);

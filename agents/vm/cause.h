@@ -20,6 +20,7 @@
     X(CAUSE_KILLED, "killed", "a process on the host terminated the VM's QEMU process")                      \
     X(CAUSE_MEMORY, "memory", "the host ran out of memory, and the kernel killed the VM's QEMU process")     \
     X(CAUSE_PANICKED, "panicked", "the guest crashed (kernel panic)")                                        \
+    X(CAUSE_INTERNAL_ERROR, "internal-error", "the guest crashed with a KVM internal error")                 \
     X(CAUSE_CRASHED, "crashed", "QEMU crashed or was killed; neither its log nor the kernel log shows why")  \
     X(CAUSE_SAVED, "saved", "the VM was saved outside the cluster's control, for example with virsh save")   \
     X(CAUSE_MOVED, "moved",                                                                                  \
@@ -42,6 +43,8 @@ struct cause {
 const char *cause_word(enum cause_kind kind);
 /* Determines the cause of the last QEMU exit from `log`, the tail of the domain's log. */
 void cause_in_log(const char *log, struct cause *c);
+/* The same for a guest that is known to have ended in the run state internal-error. */
+void cause_of_internal_error(const char *log, struct cause *c);
 /* Gets the last line that QEMU wrote to the domain's log since it was last started. Returns false if there
  * is none. */
 bool cause_last_line(const char *name, char *line, size_t size);

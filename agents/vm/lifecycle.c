@@ -25,6 +25,7 @@
 #include "vm/action.h"
 #include "vm/cpu_cluster.h"
 #include "vm/definition.h"
+#include "vm/failed_guest.h"
 #include "vm/firmware.h"
 #include "vm/images.h"
 #include "vm/reopen.h"
@@ -551,6 +552,16 @@ static int leave_placeholders(struct action *a)
                        : ocf_fail(OCF_ERR_GENERIC, "cannot resume VM '%s': %s (D13)", vm.name, a->error.msg);
 }
 
+/* QEMU is asked whatever libvirt's reason is: a failed guest keeps its run state through a migration. */
+static int fail_resume(virDomainPtr dom)
+{
+    int rc = vm_fail_resume(dom); /* it may take its image locks only now */
+    const struct run_state *run_state = guest_run_state(dom);
+
+    ocf_say("note: QEMU's run state is %s: %s", run_state->name, run_state->meaning);
+    return run_state->fatal ? failed_guest_stop(dom) : rc;
+}
+
 static int resume(struct action *a)
 {
     bool io_error = virt_has_io_error(a->dom);
@@ -582,7 +593,7 @@ static int resume(struct action *a)
 
         vm_take_images(a->dom);
         if (virDomainResume(a->dom) < 0) {
-            int rc = vm_fail_resume(a->dom); /* it may take its image locks only now */
+            int rc = fail_resume(a->dom);
             AUTO_FREE char *answer = NULL;
 
             if (halted) { /* a killed save may have left QEMU waiting in a migration (move/precopy.h) */
@@ -618,7 +629,8 @@ const struct action_row action_resume = {
     .timeout_s = 30,
     .description =
         "resumes a paused VM. Refuses to resume an incomplete copy of the VM, left on the target node by an "
-        "unfinished migration. If state_file is set, deletes that file after the VM resumes (S7).",
+        "unfinished migration. If state_file is set, deletes that file after the VM resumes (S7). Stops a VM "
+        "that has crashed with a KVM internal error, and fails.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
     .run = resume,
 };

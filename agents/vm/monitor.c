@@ -9,6 +9,7 @@
 #include "base/files.h"
 #include "vm/action.h"
 #include "vm/cause.h"
+#include "vm/failed_guest.h"
 #include "vm/inventory.h"
 
 /* What is left for libvirt to answer in; the rest is for /proc and for saying so. */
@@ -74,6 +75,24 @@ static int answer(struct inventory_seen s, enum virt_state state)
     return virt_state_rc(state);
 }
 
+/* In a child. OCF_SUCCESS: the guest has failed. */
+static int ask_failed(void)
+{
+    AUTO_CONNECTION virConnectPtr conn = NULL;
+    AUTO_DOMAIN virDomainPtr dom = NULL;
+    bool found =
+        virt_open(ocf_get("hypervisor"), false, &conn, NULL) == RC_OK && virt_find(conn, vm.uuid, &dom) > 0;
+
+    return found && guest_has_failed(dom) ? OCF_SUCCESS : OCF_ERR_GENERIC;
+}
+
+static bool has_failed(void)
+{
+    CLEANUP(buf_fini) struct buf unused = BUF_INIT;
+
+    return bounded_ask(ask_failed, ask_ms(), &unused) == OCF_SUCCESS;
+}
+
 static int monitor(struct action *a)
 {
     struct inventory_seen s = look();
@@ -85,7 +104,7 @@ static int monitor(struct action *a)
         s = look();
         state = inventory_settle(&s);
     }
-    return answer(s, state);
+    return answer(s, state == VIRT_PAUSED && has_failed() ? VIRT_CRASHED : state);
 }
 
 const struct action_row action_monitor = {

@@ -110,7 +110,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         vm->suspended = vm->told_down = false;
         c->ran = true;
         c->halted = false;
-        c->stale_resumes = 0;
+        c->stale_resumes = c->failed_resumes = 0;
     }
     processor_claim_seen(a->s, vm, c);
     if (obs != OBS_UNKNOWN) {

@@ -199,6 +199,7 @@ struct claim {
     bool unflushed;
     /* D8: consecutive resumes that failed with an I/O error although the storage worked. Level 7. */
     uint32_t stale_resumes;
+    uint32_t failed_resumes;        /* since it last ran, not counting I/O errors (vm/resume.h); level 8 */
     enum placeholders placeholders; /* level 7 */
     uint32_t mounts_failed;         /* on this node, while the VM waited on placeholders; level 7 */
     /* Index of the entry that ended a migration which may have brought the VM here. 0: there is none, or the

@@ -241,6 +241,55 @@ def a_crashed_guest_boots_anew():
     expect(vm.booted().evidence()["boots"] == boots + 1)
 
 
+def restore_with_internal_error(vm):
+    """Without KVM: the saved state names QEMU's run state, and QEMU enters that state when it loads the file."""
+    vm.fresh(1)
+    path = "/var/tmp/internal-error.save"
+    host(1).run("virsh", "save", vm.name, path, "--paused")
+    saved = host(1).file(path).read_bytes()
+    at = saved.index(b"paused\0", saved.index(b"\x0bglobalstate"))
+    host(1).file(path).write_bytes(saved[:at] + b"internal-error" + saved[at + len("internal-error"):])
+    host(1).run("virsh", "restore", path)
+    host(1).file(path).unlink()
+
+
+def forget_pause_reason(vm):
+    """A libvirtd that remembers the VM as running reads its run state, and reports the same as under KVM."""
+    status = host(1).file(f"/run/libvirt/qemu/{vm.name}.xml")
+    host(1).service("libvirtd", "stop")
+    status.write_text(re.sub("<domstatus state='paused' reason='[^']*'", "<domstatus state='running' reason='booted'",
+                             status.read_text(encoding="utf-8")), encoding="utf-8")
+    host(1).service("libvirtd", "start")
+    until("libvirt cannot explain the pause", lambda: "paused (unknown)" in host(1).run(
+        "virsh", "domstate", "--reason", vm.name, check=False).stdout, 30)
+
+
+def expect_stopped_by_internal_error(vm):
+    vm.is_at(1, "absent")
+    line = vm.line(1, detail="1", ended=f"{vm.uuid} {vm.name}")
+    expect("cause=internal-error" in line, line)
+
+
+@test
+def a_guest_with_an_internal_error_is_stopped():
+    vm = Vm("g1")
+    restore_with_internal_error(vm)
+    host(1).run("mv", vm.disk, f"{vm.disk}.away")
+    try:
+        vm.fails(1, "resume", "is not stopped", "D11")
+    finally:
+        host(1).run("mv", f"{vm.disk}.away", vm.disk)
+    vm.fails(1, "resume", "KVM internal error", "was stopped")
+    expect_stopped_by_internal_error(vm)
+
+    for action, more in (("save", {}), ("migrate_to", vm.move(1, 2))):
+        restore_with_internal_error(vm)
+        forget_pause_reason(vm)
+        vm.fails(1, "monitor", "crashed")
+        vm.fails(1, action, "KVM internal error", **more)
+        expect_stopped_by_internal_error(vm)
+
+
 @test
 def what_libvirt_was_asked_to_start_is_compared():
     """Its image under the name of the volume's source has not moved; one on the page cache stays until a restart."""

@@ -61,6 +61,19 @@ static void a_log_tells_the_cause(void **unused)
     }
 }
 
+static void an_internal_error_quotes_kvm(void **unused)
+{
+#define FAULT "KVM internal error. Suberror: 1\nemulation failure\nEAX=00000011 EBX=00000000\n"
+    struct cause c;
+
+    (void)unused;
+    cause_of_internal_error(UP FAULT LIBVIRT DOWN "destroyed\n", &c);
+    assert_string_equal(c.text, "the guest crashed with a KVM internal error; QEMU's log says: "
+                                "KVM internal error. Suberror: 1");
+    cause_of_internal_error(UP FAULT DOWN "destroyed\n" UP DOWN "destroyed\n", &c);
+    assert_string_equal(c.text, "the guest crashed with a KVM internal error");
+}
+
 static void libvirt_guests_notes_whom_it_shuts_down(void **unused)
 {
     static const char list[] =
@@ -119,6 +132,7 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_log_tells_the_cause),
+        cmocka_unit_test(an_internal_error_quotes_kvm),
         cmocka_unit_test(libvirt_guests_notes_whom_it_shuts_down),
         cmocka_unit_test(the_kernel_names_whom_it_kills),
     };

@@ -278,14 +278,16 @@ static void verb_repeat(struct rig *r, char **w, unsigned n)
 {
     r->repeats = true;
     for (uint64_t left = number(w[0]); left > 0; left--) {
-        char line[256] = "quietly";
-
         for (unsigned i = 1; i < n; i++) {
-            size_t len = strlen(line);
+            char line[256] = "quietly";
 
-            (void)snprintf(line + len, sizeof line - len, " %s", w[i]);
+            for (; i < n && strcmp(w[i], "then") != 0; i++) {
+                size_t len = strlen(line);
+
+                (void)snprintf(line + len, sizeof line - len, " %s", w[i]);
+            }
+            play_line(r, line);
         }
-        play_line(r, line);
     }
     r->repeats = false;
 }

@@ -4,6 +4,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/fence/verify.h"
 #include "core/vm/images.h"
+#include "core/vm/resume.h"
 #include "core/volume/lost_path.h"
 #include "core/network/network.h"
 #include "core/op/op.h"
@@ -21,6 +22,7 @@ static void op_failed_try(const struct state *s, struct vm *vm, struct op *o, co
     bool its = o != NULL && o->id == j->op;
 
     text_copy(vm->error, sizeof vm->error, why);
+    resume_count_failure(s, vm, j);
     vm->tries += s->level < 2 || !its || !job_row(j->kind)->brings_up || o->tries == 0;
     if (its) {
         o->tries++;
@@ -282,7 +284,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     if (a->e->obs == OBS_RUNNING && vm->claims == 1) {
         vm->owner = j->node;
     }
-    if (copy_result(a, vm, j) || images_job_ended(a, vm, j)) {
+    if (copy_result(a, vm, j) || images_job_ended(a, vm, j) || resume_found_crash(a, vm, j)) {
         return;
     }
     why = vm_failure(a, vm, j);

@@ -2,6 +2,7 @@
 #include "core/exclusive/exclusive_move.h"
 
 #include "core/op/op.h"
+#include "core/vm/resume.h"
 #include "core/volume/volume_identity.h"
 
 #include <string.h>
@@ -205,7 +206,8 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
     } else if (o != NULL) {
         return PLACEHOLDERS_PROCEED;
     } else {
-        if (!vm->wait && !decide_paused(d)) { /* resume first: a drain could not save the VM */
+        /* Resume first: a drain could not save the VM. */
+        if (!decide_resume_abandoned(d, vm) && !vm->wait && !decide_paused(d)) {
             (void)decide_emit_begin(d, vm, OP_START, 0, c->node, c->node,
                                     "the VM's exclusive volume has arrived, so the VM can resume (D13)");
         }

@@ -98,6 +98,9 @@ static void c_claims(struct codec *c, void *object)
             C_ENUM(c, vm->claim[i].placeholders, enum placeholders, PLACEHOLDERS_COUNT);
             c_u32(c, &vm->claim[i].mounts_failed);
         }
+        if (c->level >= 8) {
+            c_u32(c, &vm->claim[i].failed_resumes);
+        }
         if (c->r != NULL && vm->claim[i].node == 0) {
             c->r->bad = true;
         }

@@ -1,6 +1,7 @@
 /* start.c - `vm start`: boots a VM, or restores its saved state. */
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
+#include "core/vm/resume.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
 
@@ -23,6 +24,7 @@ int vm_start(struct apply *a, struct vm *vm, uint32_t to)
     vm_should_run(vm);
     vm->suspended = false;
     vm->conflicts = 0;
+    resume_forget_failures(vm);
     vm->restarts = vm->nodes_lost_in_start = 0;
     return 0;
 }

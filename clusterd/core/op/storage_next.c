@@ -5,6 +5,7 @@
 #include "core/op/op.h"
 #include "core/op/storage_firmware.h"
 #include "core/volume/volume_identity.h"
+#include "core/vm/resume.h"
 
 #include <string.h>
 
@@ -343,7 +344,7 @@ bool storage_clears_up(struct decide *d, const struct vm *vm)
     bool starts = vm->wanted == WANT_RUNNING && vm_comes_back(vm) && (vm->unit == 0 || vm->plan != 0);
     bool as_wanted =
         vm->claims == 0 ? !starts : vm->claim[0].obs == OBS_RUNNING && vm->wanted == WANT_RUNNING;
-    bool stands = vm->wait || vm->suspended; /* no other job is due for the VM now */
+    bool stands = vm->wait || vm->suspended || resume_is_abandoned(vm); /* no other job is due now */
     bool later;
     uint32_t node;
 

@@ -10,6 +10,7 @@
 #include "core/fence/disk_fence.h"
 #include "core/guest/guest.h"
 #include "core/vm/images.h"
+#include "core/vm/resume.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 #include "core/site/site.h"
@@ -423,7 +424,7 @@ static void without_op(struct decide *d, const struct vm *vm)
         decide_note(d, "the VM was suspended manually; to resume it, run: clusterctl vm start %s", vm->name);
         return;
     }
-    if (vm->wanted == WANT_RUNNING && decide_dead_mount(d, vm)) {
+    if (vm->wanted == WANT_RUNNING && (decide_dead_mount(d, vm) || decide_resume_abandoned(d, vm))) {
         return;
     }
     if (vm->wanted == WANT_RUNNING && c->obs == OBS_PAUSED && !vm->wait &&

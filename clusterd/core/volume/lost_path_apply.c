@@ -7,6 +7,7 @@
 #include "core/vm/images.h"
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
+#include "core/vm/resume.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -61,6 +62,7 @@ static void wake(struct apply *a, const struct volume *v, uint32_t node, bool al
         if (vm_claim(vm, node) != NULL && vm_is_on(vm, v) && (all || vm_moves_on_loss(a->s, vm))) {
             vm->wait = false;
             vm->tries = vm->conflicts = 0;
+            resume_forget_failures(vm);
             vm->changed = a->index;
             state_touch(a->s, vm);
         }

@@ -1,0 +1,72 @@
+#include "base/pause.h"
+
+#include <string.h>
+
+/* In libvirt's headers since 9.2. The daemon may be newer than the headers of this build. */
+#define PAUSED_API_ERROR 14
+
+/*
+ * Complete for libvirt 11.3. The cluster resumes a VM that is VIRT_PAUSED, resets one that is VIRT_CRASHED,
+ * and waits in the other states. clusterd/core/vm/resume.h limits the attempts.
+ */
+static const struct pause_reason reasons[] = {
+    [VIR_DOMAIN_PAUSED_UNKNOWN] = {VIRT_PAUSED, .may_have_moved = true, .unexplained = true},
+    [VIR_DOMAIN_PAUSED_USER] = {VIRT_PAUSED}, /* not resumed if an operator suspended it */
+    [VIR_DOMAIN_PAUSED_MIGRATION] = {VIRT_PAUSED, .may_have_moved = true}, /* VIRT_INCOMING on the target */
+    [VIR_DOMAIN_PAUSED_SAVE] = {VIRT_SAVING, .held = true},
+    [VIR_DOMAIN_PAUSED_DUMP] = {VIRT_PAUSED, .held = true},
+    [VIR_DOMAIN_PAUSED_IOERROR] = {VIRT_PAUSED},
+    [VIR_DOMAIN_PAUSED_WATCHDOG] = {VIRT_PAUSED}, /* its definition asks for a pause or dump, not a reset */
+    [VIR_DOMAIN_PAUSED_FROM_SNAPSHOT] = {VIRT_PAUSED},
+    [VIR_DOMAIN_PAUSED_SHUTTING_DOWN] = {VIRT_STOPPING},
+    [VIR_DOMAIN_PAUSED_SNAPSHOT] = {VIRT_PAUSED, .held = true},
+    [VIR_DOMAIN_PAUSED_CRASHED] = {VIRT_CRASHED},
+    [VIR_DOMAIN_PAUSED_STARTING_UP] = {VIRT_STARTING},
+    /* C5: in post-copy, the guest has continued on the target. */
+    [VIR_DOMAIN_PAUSED_POSTCOPY] = {VIRT_PAUSED, .may_have_moved = true},
+    [VIR_DOMAIN_PAUSED_POSTCOPY_FAILED] = {VIRT_CRASHED, .may_have_moved = true},
+    /* A job such as a migration paused the VM, and could not resume it. */
+    [PAUSED_API_ERROR] = {VIRT_PAUSED, .may_have_moved = true, .unexplained = true},
+};
+
+/*
+ * Complete for QEMU 7.2 and 10. Only internal-error needs a decision of its own, because libvirt has no pause
+ * reason for it. In the other states the guest's memory is kept, and libvirt's state decides.
+ */
+static const struct run_state run_states[] = {
+    {"colo", false, "QEMU is taking a COLO checkpoint"},
+    {"debug", false, "a debugger has stopped the guest"},
+    {"finish-migrate", false, "a migration or save is finishing"},
+    {"guest-panicked", false, "the guest OS has crashed"},
+    {"inmigrate", false, "QEMU is still receiving the guest's memory"},
+    {"internal-error", true, "KVM or a host device has failed, and the guest cannot continue"},
+    {"io-error", false, "a disk has failed or is full"},
+    {"paused", false, "the guest was paused on request"},
+    {"postmigrate", false, "a migration or save has sent the guest's memory"},
+    {"prelaunch", false, "the guest has not started yet"},
+    {"restore-vm", false, "QEMU is loading a snapshot"},
+    {"running", false, "the guest is running"},
+    {"save-vm", false, "QEMU is writing a snapshot or dump"},
+    {"shutdown", false, "the guest has shut down"},
+    {"suspended", false, "the guest has suspended itself to RAM"},
+    {"watchdog", false, "the guest's watchdog has expired"},
+};
+
+const struct pause_reason *pause_reason_find(int reason)
+{
+    bool known = reason >= 0 && (size_t)reason < sizeof reasons / sizeof *reasons;
+
+    return &reasons[known ? reason : VIR_DOMAIN_PAUSED_UNKNOWN];
+}
+
+const struct run_state *run_state_find(const char *name)
+{
+    static const struct run_state unknown = {"unknown", false, "QEMU gave no state that clusterd knows"};
+
+    for (size_t i = 0; i < sizeof run_states / sizeof *run_states; i++) {
+        if (strcmp(run_states[i].name, name) == 0) {
+            return &run_states[i];
+        }
+    }
+    return &unknown;
+}

@@ -1,0 +1,21 @@
+/*
+ * failed_guest.h - a guest that QEMU can never continue, as after a KVM internal error.
+ *
+ * libvirt shows such a guest as paused for an unknown reason, so only QEMU's monitor can identify it. The
+ * inventory never asks the monitor: one QEMU that hangs would hide all VMs of the host.
+ */
+#ifndef CLUSTERD_AGENTS_FAILED_GUEST_H
+#define CLUSTERD_AGENTS_FAILED_GUEST_H
+
+#include <stdbool.h>
+
+#include "base/pause.h"
+
+/* Needs a read-write connection. Never NULL, and not fatal if QEMU does not reply. */
+const struct run_state *guest_run_state(virDomainPtr dom);
+/* Asks QEMU only if libvirt cannot explain why the VM is paused. */
+bool guest_has_failed(virDomainPtr dom);
+/* Stops the QEMU of a failed guest, so that the cluster restarts the VM. Returns the action's failure. */
+int failed_guest_stop(virDomainPtr dom);
+
+#endif
