@@ -35,20 +35,6 @@ static void put_version(struct json_object *facts, const char *key, const char *
     put_text(facts, key, version[0] != '\0' ? version : NULL);
 }
 
-static bool is_installed(const char *program)
-{
-    static const char *const folders[] = {"", "/usr/bin/", "/usr/sbin/"};
-    char path[256];
-
-    for (size_t i = program[0] == '/' ? 0 : 1; i < sizeof folders / sizeof *folders; i++) {
-        (void)snprintf(path, sizeof path, "%s%s", folders[i], program);
-        if (access(path, X_OK) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Stores the version of the first of these programs that is installed, or "" if it does not answer in
  * time. */
 static void put_program(struct json_object *facts, const char *key, const char *const *programs,
@@ -61,7 +47,7 @@ static void put_program(struct json_object *facts, const char *key, const char *
             put_version(facts, key, line);
             return;
         }
-        if (is_installed(programs[i])) {
+        if (read_is_installed(programs[i])) {
             put_text(facts, key, "");
             return;
         }
@@ -103,7 +89,7 @@ static void put_unattended_upgrades(struct json_object *facts)
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     const char *said, *state;
 
-    if (!is_installed("unattended-upgrade") || !read_program(ask, &out)) {
+    if (!read_is_installed("unattended-upgrade") || !read_program(ask, &out)) {
         return;
     }
     read_units(timer, units);
@@ -367,6 +353,7 @@ static int run_topic(void)
     (void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, FACTS_BYTES);
     read_within(PROGRAMS_MS);
     topic->look(asked, facts);
+    read_put_slow(facts);
     return print_json(facts);
 }
 

@@ -136,12 +136,25 @@ static void put_user(struct json_object *facts, struct json_object *qemu)
     }
 }
 
+static const char *swtpm_status(void)
+{
+    CLEANUP(buf_fini) struct buf unused = BUF_INIT;
+
+    switch (read_probe((const char *const[]){"swtpm", "--version", NULL}, &unused)) {
+    case RC_NOT_FOUND:
+        return "missing";
+    case RC_FAILED:
+        return "installed, but 'swtpm --version' fails";
+    default:
+        return "there"; /* a timeout is reported among the slow programs */
+    }
+}
+
 /* Reports whether UEFI firmware and swtpm are installed. */
 static void put_programs(struct json_object *facts)
 {
     static const char *const folders[] = {"/usr/share/qemu/firmware", "/etc/qemu/firmware"};
     bool has = false;
-    char line[256];
 
     for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
         AUTO_CLOSEDIR DIR *dir = opendir(folders[i]);
@@ -152,8 +165,7 @@ static void put_programs(struct json_object *facts)
         }
     }
     put_text(facts, "uefi", has ? "there" : "missing");
-    has = read_output((const char *const[]){"swtpm", "--version", NULL}, line, sizeof line);
-    put_text(facts, "tpm", has ? "there" : "missing");
+    put_text(facts, "tpm", swtpm_status());
 }
 
 /* Lists the missing AppArmor rules, each as "FILE: RULE". */

@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,15 +71,70 @@ void read_within(long ms)
     until = ocf_now_ms() + ms;
 }
 
-bool read_program(const char *const *args, struct buf *out)
+static struct json_object *slow;
+
+static void note_slow(const char *name)
+{
+    slow = slow != NULL ? slow : json_object_new_array();
+    for (size_t i = 0; i < list_length(slow); i++) {
+        if (strcmp(text_at(slow, i), name) == 0) {
+            return;
+        }
+    }
+    append_text(slow, name);
+}
+
+void read_put_slow(struct json_object *facts)
+{
+    if (slow != NULL) {
+        put_json(facts, "slow_programs", slow);
+        slow = NULL;
+    }
+}
+
+bool read_is_installed(const char *name)
+{
+    const char *search = getenv("PATH");
+    char directories[PATH_MAX], path[PATH_MAX], *rest = NULL;
+
+    if (name[0] == '/') {
+        return access(name, X_OK) == 0;
+    }
+    (void)snprintf(directories, sizeof directories, "/usr/bin:/usr/sbin:%s", search != NULL ? search : "");
+    for (char *dir = strtok_r(directories, ":", &rest); dir != NULL; dir = strtok_r(NULL, ":", &rest)) {
+        if (snprintf(path, sizeof path, "%s/%s", dir, name) < (int)sizeof path && access(path, X_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int read_probe(const char *const *args, struct buf *out)
 {
     long ms = until == 0 ? OUTPUT_MS : until - ocf_now_ms();
+    long began = ocf_now_ms();
     int status;
 
     program = args;
-    status = ms > 0 ? bounded_ask(become, ms < OUTPUT_MS ? ms : OUTPUT_MS, out) : -1;
+    ms = ms < OUTPUT_MS ? ms : OUTPUT_MS;
+    status = ms > 0 ? bounded_ask(become, ms, out) : -1;
     buf_u8(out, '\0');
-    return status == 0 && !out->failed;
+    if (status == 0 && !out->failed) {
+        return RC_OK;
+    }
+    if (!read_is_installed(args[0])) {
+        return RC_NOT_FOUND;
+    }
+    if (status >= 0 || ocf_now_ms() - began < ms) {
+        return RC_FAILED;
+    }
+    note_slow(args[0]);
+    return RC_TIMED_OUT;
+}
+
+bool read_program(const char *const *args, struct buf *out)
+{
+    return read_probe(args, out) == RC_OK;
 }
 
 bool read_output(const char *const *args, char *out, size_t size)

@@ -17,8 +17,15 @@ int64_t read_number(const char *path);
 /* Sets a total time limit for all programs that this process runs from now on. After it, no program is
  * started. */
 void read_within(long ms);
-/* Runs a program for at most 6 s, and stores its NUL-terminated output. Returns false if the program is
- * missing or fails. `args` is NULL-terminated. The caller must release `out`. */
+bool read_is_installed(const char *name);
+/*
+ * Runs a program for at most 6 s. args ends with NULL. out gets the program's output and a NUL, and the
+ * caller frees it. Returns RC_OK, RC_NOT_FOUND (not installed), RC_TIMED_OUT or RC_FAILED.
+ */
+int read_probe(const char *const *args, struct buf *out);
+/* Adds "slow_programs" if any have timed out: the other facts may then be incomplete. */
+void read_put_slow(struct json_object *facts);
+/* Whether read_probe() returns RC_OK. */
 bool read_program(const char *const *args, struct buf *out);
 /* Like read_program(), but returns only the first line. On failure, `out` is "". */
 bool read_output(const char *const *args, char *out, size_t size);

@@ -44,6 +44,13 @@ static void judge_row(const struct inspection *in, struct findings *f, size_t i)
                 out_text(facts, "error"));
             findings_title(f, topics[i].title);
         }
+        if (out_length(out_get(facts, "slow_programs")) > 0) {
+            findings_add(f, WARNING, in->host[k].host, topics[i].topic,
+                         "check the load on that host, then run again: clusterctl validate",
+                         "some results may be incomplete, because these programs did not respond in time: %s",
+                         out_join(out_get(facts, "slow_programs")));
+            findings_title(f, topics[i].title);
+        }
     }
     topics[i].judge(in, f);
 }
