@@ -25,6 +25,9 @@
 #define SAMPLES   10 /* a thread is stuck if it is blocked in every sample */
 #define SAMPLE_MS 100
 
+#define ACTIVE_SAMPLES 3  /* one or two can be a timer or a new connection */
+#define LOOP_PERCENT   75 /* of one CPU */
+
 struct daemon {
     const char *name; /* libvirtd, or virtqemud with modular daemons */
     char service[32];
@@ -102,45 +105,85 @@ static bool is_stopped(pid_t pid)
     return state == 'T' || state == 't';
 }
 
-/* True if a thread of the process is in uninterruptible sleep, as on hung storage. */
-static bool waits_in_kernel(pid_t pid)
+/* Whether a thread of the process is in one of these states. */
+static bool has_thread_in(pid_t pid, const char *states)
 {
     char pattern[64];
     glob_t threads;
-    bool waits = false;
+    bool found = false;
 
     (void)snprintf(pattern, sizeof pattern, "/proc/%d/task/*/stat", (int)pid);
     if (glob(pattern, GLOB_NOSORT, NULL, &threads) != 0) {
         return false;
     }
-    for (size_t i = 0; i < threads.gl_pathc && !waits; i++) {
-        waits = thread_state(threads.gl_pathv[i]) == 'D';
+    for (size_t i = 0; i < threads.gl_pathc && !found; i++) {
+        char state = thread_state(threads.gl_pathv[i]);
+
+        found = state != '\0' && strchr(states, state) != NULL;
     }
     globfree(&threads);
-    return waits;
+    return found;
 }
 
 /* Also checks the child processes, because libvirt uses one to open files on NFS and to set their owner. */
-static bool family_waits_in_kernel(pid_t pid)
+static bool family_has_thread_in(pid_t pid, const char *states)
 {
     char pattern[64], children[512];
     glob_t lists;
-    bool waits = waits_in_kernel(pid);
+    bool found = has_thread_in(pid, states);
 
     (void)snprintf(pattern, sizeof pattern, "/proc/%d/task/*/children", (int)pid);
-    if (waits || glob(pattern, GLOB_NOSORT, NULL, &lists) != 0) {
-        return waits;
+    if (found || glob(pattern, GLOB_NOSORT, NULL, &lists) != 0) {
+        return found;
     }
-    for (size_t i = 0; i < lists.gl_pathc && !waits; i++) {
+    for (size_t i = 0; i < lists.gl_pathc && !found; i++) {
         char *at = children;
 
         (void)read_line(lists.gl_pathv[i], children, sizeof children);
-        for (long child; !waits && (child = strtol(at, &at, 10)) > 0;) {
-            waits = waits_in_kernel((pid_t)child);
+        for (long child; !found && (child = strtol(at, &at, 10)) > 0;) {
+            found = has_thread_in((pid_t)child, states);
         }
     }
     globfree(&lists);
-    return waits;
+    return found;
+}
+
+/* Uninterruptible sleep, as on hung storage. */
+static bool family_waits_in_kernel(pid_t pid)
+{
+    return family_has_thread_in(pid, "D");
+}
+
+/* 0 if the process is gone. */
+static long cpu_ms(pid_t pid)
+{
+    char path[64], line[512];
+    const char *end;
+    long user, system;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+    end = read_line(path, line, sizeof line) ? strrchr(line, ')') : NULL;
+    if (end == NULL ||
+        sscanf(end, ") %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %ld %ld", &user, &system) != 2) {
+        return 0;
+    }
+    return (user + system) * 1000 / sysconf(_SC_CLK_TCK);
+}
+
+/*
+ * A slow daemon has threads or children that work, or that wait for a CPU or a disk. In a deadlock they all
+ * sleep, and in an endless loop the daemon itself gets most of a CPU.
+ */
+static bool is_slow(pid_t pid)
+{
+    long began = ocf_now_ms(), used = cpu_ms(pid);
+    int active = 0;
+
+    for (int i = 0; i < SAMPLES; i++) {
+        active += family_has_thread_in(pid, "RD");
+        ocf_sleep_ms(SAMPLE_MS);
+    }
+    return active >= ACTIVE_SAMPLES && (cpu_ms(pid) - used) * 100 < (ocf_now_ms() - began) * LOOP_PERCENT;
 }
 
 /* Checks only QEMU's main thread, which serves the monitor. The other threads routinely wait for disks. */
@@ -221,6 +264,11 @@ static bool is_left_alone(const struct daemon *d, char *why, size_t size)
                        d->name, q.name, (int)q.pid);
     } else if (time(NULL) - qemu_began(d->pid) < START_MS / 1000) {
         (void)snprintf(why, size, "%s is still starting", d->name);
+    } else if (is_slow(d->pid)) {
+        (void)snprintf(
+            why, size,
+            "%s is slow but still working, so a restart would not help; check the load on that host",
+            d->name);
     } else {
         return false;
     }

@@ -52,6 +52,41 @@ static void without_quorum_libvirt_is_not_waited_for(void **state)
     kit_close(&k);
 }
 
+/* Lets the inventories fail until the node checks its libvirtd, and returns that program. */
+static struct kit_run *fail_inventories(struct kit *k)
+{
+    for (unsigned seconds = 0; seconds < 60; seconds++) {
+        struct kit_run *check = kit_find(k, "check-libvirtd"), *restart = kit_find(k, "restart-libvirtd");
+
+        if (check != NULL || restart != NULL) {
+            return check != NULL ? check : restart;
+        }
+        inventory_ask(&k->sh->inventory, true);
+        kit_pass(k, 1000);
+        if (kit_find(k, "inventory") != NULL) {
+            kit_end(k, kit_find(k, "inventory"), 1, "libvirt: unreachable\nend 0\n");
+        }
+    }
+    fail_msg("libvirtd was never checked");
+    return NULL;
+}
+
+/* N6 */
+static void libvirtd_is_not_restarted_during_a_start(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    kit_add_vm(&k);
+    r = fail_inventories(&k);
+    assert_string_equal(r->action, "check-libvirtd");
+    kit_end(&k, r, 0, "libvirtd: hung\ntrouble: \n");
+    kit_end(&k, kit_find(&k, "start"), 0, "state: running\n");
+    assert_string_equal(fail_inventories(&k)->action, "restart-libvirtd");
+    kit_close(&k);
+}
+
 /* C3: its node was lost for a moment, and its job with it. The agent launches the VM just after the inventory
  * has looked for it, and nobody takes its result. */
 static void an_agent_that_ends_during_a_look_is_minded(void **state)
@@ -529,7 +564,7 @@ static void address_bits_wait_for_the_feature_level(void **state)
 
 static void add_vms(struct kit *k, unsigned first, unsigned end)
 {
-    char name[NAME_SIZE], uuid[40];
+    char name[NAME_SIZE], uuid[48];
 
     for (unsigned i = first; i < end; i++) {
         snprintf(name, sizeof name, "vm%u", i);
@@ -617,6 +652,7 @@ int main(void)
         cmocka_unit_test(without_quorum_libvirt_is_not_waited_for),
         cmocka_unit_test(an_agent_that_ends_during_a_look_is_minded),
         cmocka_unit_test(many_agents_that_end_during_a_look_are_minded),
+        cmocka_unit_test(libvirtd_is_not_restarted_during_a_start),
         cmocka_unit_test(a_probe_asks_how_a_vm_ended),
         cmocka_unit_test(a_look_tells_why_a_vm_has_ended),
         cmocka_unit_test(what_never_ran_has_not_ended),

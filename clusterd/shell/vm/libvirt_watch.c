@@ -17,19 +17,26 @@ static void report(struct libvirt_watch *w, enum libvirt_health health, const ch
     }
 }
 
-/* Returns a migration or copy job that involves this node, or NULL. Restarting libvirtd would abort it,
- * and can crash a VM in post-copy. If libvirtd hangs, the job times out anyway. */
-static const struct job *transfer_here(const struct libvirt_watch *w)
+static bool needs_libvirtd_throughout(enum job_kind kind)
+{
+    const struct job_row *row = job_row(kind);
+    bool transfers = (row->time == TIME_MOVE || row->time == TIME_COPY) && row->needs != NEEDS_OFF &&
+                     row->needs != NEEDS_ANY;
+
+    return transfers || kind == JOB_START;
+}
+
+/* Returns a start, migration or copy job that involves this node, or NULL. Restarting libvirtd would abort
+ * it, and can crash a VM in post-copy. If libvirtd hangs, the job times out anyway. */
+static const struct job *fragile_job_here(const struct libvirt_watch *w)
 {
     const struct state *st = w->replica->st;
 
     for (unsigned i = 0; i < st->jobs; i++) {
         const struct job *j = &st->job[i];
-        const struct job_row *row = job_row(j->kind);
 
         if ((j->node == w->base->cfg.self || j->to == w->base->cfg.self) &&
-            (row->time == TIME_MOVE || row->time == TIME_COPY) && row->needs != NEEDS_OFF &&
-            row->needs != NEEDS_ANY) {
+            needs_libvirtd_throughout(j->kind)) {
             return j;
         }
     }
@@ -39,7 +46,7 @@ static const struct job *transfer_here(const struct libvirt_watch *w)
 static void start_check(struct libvirt_watch *w)
 {
     struct run_spec spec = {.agent = "host", .request = "", .urgent = true, .timeout_ms = CHECK_TIMEOUT_MS};
-    const struct job *j = transfer_here(w);
+    const struct job *j = fragile_job_here(w);
     struct run *r = run_new(w->runs, RUN_LIBVIRT);
     struct params none = {0};
 
