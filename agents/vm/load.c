@@ -4,6 +4,7 @@
  * They come from /proc, not from libvirt. libvirt's statistics query QEMU, and a query that hangs on lost
  * storage would keep the VM from migrating away (D8).
  */
+#include <ctype.h>
 #include <dirent.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -16,7 +17,8 @@
 
 #include "vm/action.h"
 
-#define FILE_MAX (16u << 20)
+#define FILE_MAX   (16u << 20)
+#define PF_KTHREAD 0x00200000 /* among the flags in /proc/PID/stat */
 
 /* Reads the file whose path is given printf-style. The text is valid until b is reused, and is "" if the
  * file cannot be read. */
@@ -111,11 +113,44 @@ static uint64_t network_bytes(struct buf *b, const char *vm_name, const char *de
     return bytes;
 }
 
-static void print_vm(struct buf *b, const struct qemu *q, const char *devices)
+static int compare_pids(const void *a, const void *b)
+{
+    const struct qemu *x = a, *y = b;
+
+    return (x->pid > y->pid) - (x->pid < y->pid);
+}
+
+/*
+ * Before Linux 6.4, vhost's workers are kernel threads named "vhost-PID", and their time is not in QEMU's.
+ * Adds that time to ticks[i] for list[i], in one pass over all processes. The list is sorted by pid.
+ */
+static void add_vhost_ticks(struct buf *b, const struct qemu *list, size_t n, uint64_t *ticks)
+{
+    AUTO_CLOSEDIR DIR *proc = opendir("/proc");
+    const struct dirent *de;
+
+    while (proc != NULL && (de = readdir(proc)) != NULL) {
+        const char *stat =
+            isdigit((unsigned char)de->d_name[0]) ? text_of(b, "/proc/%s/stat", de->d_name) : "";
+        const char *fields = strrchr(stat, ')');
+        const struct qemu *owner;
+        struct qemu key;
+
+        if (sscanf(stat, "%*d (vhost-%d", &key.pid) != 1 || (word_at(fields, 7) & PF_KTHREAD) == 0) {
+            continue;
+        }
+        owner = bsearch(&key, list, n, sizeof *list, compare_pids);
+        if (owner != NULL) {
+            ticks[owner - list] += word_at(fields, 12) + word_at(fields, 13);
+        }
+    }
+}
+
+static void print_vm(struct buf *b, const struct qemu *q, uint64_t vhost_ticks, const char *devices)
 {
     const char *stat =
         strrchr(text_of(b, "/proc/%d/stat", (int)q->pid), ')'); /* the process name may contain ')' */
-    uint64_t cpu = ticks_us(word_at(stat, 12) + word_at(stat, 13)), swap, disk;
+    uint64_t cpu = ticks_us(word_at(stat, 12) + word_at(stat, 13) + vhost_ticks), swap, disk;
     const char *io;
 
     if (stat == NULL) {
@@ -151,6 +186,7 @@ static int run_load(struct action *a)
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     CLEANUP(buf_fini) struct buf net = BUF_INIT;
     AUTO_FREE struct qemu *list = NULL;
+    uint64_t *vhost_ticks;
     int n = qemu_scan(&list);
     const char *devices = text_of(&net, "/proc/net/dev");
 
@@ -158,11 +194,20 @@ static int run_load(struct action *a)
     if (n < 0) {
         return ocf_fail(OCF_ERR_GENERIC, "cannot list the QEMU processes: " QEMU_BLIND);
     }
+    vhost_ticks = calloc((size_t)n + 1, sizeof *vhost_ticks);
+    if (vhost_ticks == NULL) {
+        return ocf_fail(OCF_ERR_GENERIC, "cannot measure the load of the VMs: out of memory");
+    }
+    if (n > 0) {
+        qsort(list, (size_t)n, sizeof *list, compare_pids);
+        add_vhost_ticks(&b, list, (size_t)n, vhost_ticks);
+    }
     for (int i = 0; i < n; i++) {
         if (!list[i].exits) {
-            print_vm(&b, &list[i], devices);
+            print_vm(&b, &list[i], vhost_ticks[i], devices);
         }
     }
+    free(vhost_ticks);
     print_host(&b);
     return fflush(stdout) == 0 ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }

@@ -107,6 +107,9 @@ tests_agents_test_guest_agent_LDADD = libagents.a libcommon.a $(CMOCKA_LIBS) $(V
 TESTS += tests/agents/drbd tests/agents/processors
 EXTRA_DIST += tests/agents/drbd tests/agents/processors
 
+TESTS += tests/agents/processes
+EXTRA_DIST += tests/agents/processes
+
 check_PROGRAMS += tests/agents/test_served
 tests_agents_test_served_SOURCES = tests/agents/test_served.c tests/agents/shell.h
 tests_agents_test_served_CFLAGS = $(AM_CFLAGS) $(CMOCKA_CFLAGS) $(XML_CFLAGS)
