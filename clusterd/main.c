@@ -417,6 +417,7 @@ static int make_shell(struct daemon *d, struct err *err)
     struct shell_config c = {.self = d->info.self,
                              .session = d->session,
                              .memory_mib = d->conf.memory_mib,
+                             .hugepages_mib = d->conf.hugepages_mib,
                              .cpus = g_get_num_processors(),
                              .configureds = d->info.nodes,
                              .election_ms = d->conf.election_ms,

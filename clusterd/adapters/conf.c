@@ -259,18 +259,53 @@ static int set_key(void *ctx, const struct conf_line *line, struct err *err)
 }
 
 /* What the host has, less 2 GiB or an eighth, whichever is more; at least half of a small host. */
-static uint32_t default_memory_mib(void)
+static uint32_t default_memory_mib(uint64_t mib)
 {
-    struct sysinfo si;
-    uint64_t mib, reserve;
+    uint64_t reserve = mib / 8 > 2048 ? mib / 8 : 2048;
 
-    if (sysinfo(&si) < 0) {
-        return 1024;
-    }
-    mib = (uint64_t)si.totalram * si.mem_unit >> 20;
-    reserve = mib / 8 > 2048 ? mib / 8 : 2048;
     mib = reserve < mib / 2 ? mib - reserve : mib / 2;
     return mib > UINT32_MAX ? UINT32_MAX : (uint32_t)(mib ? mib : 1);
+}
+
+static uint64_t host_memory_mib(void)
+{
+    struct sysinfo si;
+
+    return sysinfo(&si) == 0 ? (uint64_t)si.totalram * si.mem_unit >> 20 : 2048;
+}
+
+static uint64_t pool_pages(const char *pool, const char *file)
+{
+    g_autofree char *path = g_build_filename(pool, file, NULL);
+    g_autofree char *text = NULL;
+
+    return g_file_get_contents(path, &text, NULL, NULL) ? strtoull(text, NULL, 10) : 0;
+}
+
+/* Surplus pages do not count: the kernel frees them when their VM stops. */
+static uint64_t reserved_huge_mib(const char *pools)
+{
+    g_autoptr(GDir) dir = g_dir_open(pools, 0, NULL);
+    uint64_t kib = 0;
+
+    for (const char *name; dir != NULL && (name = g_dir_read_name(dir)) != NULL;) {
+        g_autofree char *pool = g_build_filename(pools, name, NULL);
+        uint64_t pages = pool_pages(pool, "nr_hugepages"), surplus = pool_pages(pool, "surplus_hugepages");
+
+        if (g_str_has_prefix(name, "hugepages-") && pages > surplus) {
+            kib += (pages - surplus) * strtoull(name + strlen("hugepages-"), NULL, 10);
+        }
+    }
+    return kib / 1024;
+}
+
+/* Ordinary VMs get what a host without the huge pages would give them. */
+void conf_default_memory(struct conf *c, uint64_t host_mib, const char *pools)
+{
+    uint64_t huge_mib = reserved_huge_mib(pools);
+
+    c->memory_mib = default_memory_mib(host_mib);
+    c->hugepages_mib = c->memory_mib - default_memory_mib(host_mib - MIN(huge_mib, host_mib));
 }
 
 /* One heartbeat that is late must not cost a coordinator its role. */
@@ -301,7 +336,7 @@ int conf_load(struct conf *c, const char *path, int missing_ok, struct err *err)
     }
     rc = rc ? rc : check_timings(c, path, err);
     if (rc == 0 && !c->memory_mib) {
-        c->memory_mib = default_memory_mib();
+        conf_default_memory(c, host_memory_mib(), "/sys/kernel/mm/hugepages");
     }
     return rc;
 }

@@ -27,6 +27,7 @@ struct conf {
     char agent_dir[CONF_TEXT_SIZE];       /* OCF agents of this provider */
     char fence_dir[CONF_TEXT_SIZE];       /* fence agents */
     uint32_t memory_mib;                  /* that VMs may use; never 0 after conf_load */
+    uint32_t hugepages_mib; /* the part of it in reserved huge pages; 0 if the file sets memory_mib */
     uint32_t election_ms, heartbeat_ms, commit_ms; /* the journal's E, H, N; 0: its defaults */
     char watchdog[CONF_TEXT_SIZE];                 /* its device; "": none is used */
     uint32_t watchdog_timeout_ms;                  /* 0: the default of watchdog.c */
@@ -41,6 +42,8 @@ struct conf {
 /* Reads the file (missing_ok: as if it were empty when it does not exist). RC_BAD_INPUT names the file, the
  * line and the known keys. */
 int conf_load(struct conf *c, const char *path, int missing_ok, struct err *err);
+/* Sets memory_mib and hugepages_mib for a host with this memory. pools: its /sys/kernel/mm/hugepages. */
+void conf_default_memory(struct conf *c, uint64_t host_mib, const char *pools);
 /* Writes `key=value` for each setting in the file, without quotes. Other programs read this instead of the
  * file. */
 void conf_print(const struct conf *c, FILE *out);

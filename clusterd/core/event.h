@@ -106,6 +106,7 @@
     X(EV_NODE_ADDED, "node-added", 'D', 2)                                                                   \
     X(EV_NODE_REMOVED, "node-removed", 'D', 2)                                                               \
     /* where corosync reaches it: node; kv address, userspace as in node-up */                               \
+    /* from level 8, it also has kv hugepages_mib */                                                         \
     X(EV_NODE_ADDRESS, "node-address", 'F', 2)                                                               \
     /* A16: id = set of the nodes given up, index and num: up to which entry, and which time, was known */   \
     X(EV_QUORUM_FORCED, "quorum-forced", 'D', 2)                                                             \

@@ -113,10 +113,11 @@ struct node {
     char name[NAME_SIZE];
     enum node_state state;
     enum node_mode mode;
-    uint64_t session;    /* of the daemon that is or was last there; 0: none */
-    uint64_t seq;        /* highest request of that session that was applied */
-    char boot[40];       /* boot id of the host */
-    uint64_t memory_mib; /* what VMs may use */
+    uint64_t session;       /* of the daemon that is or was last there; 0: none */
+    uint64_t seq;           /* highest request of that session that was applied */
+    char boot[40];          /* boot id of the host */
+    uint64_t memory_mib;    /* what VMs may use */
+    uint64_t hugepages_mib; /* the part of it that only VMs with huge pages can use; level 8 */
     uint32_t cpus, feature_level;
     uint64_t inventory_term; /* term of the last complete inventory of this session; 0: none */
     uint64_t
@@ -491,7 +492,8 @@ struct vm {
     unsigned rules;
     /* Nodes where its memory and CPUs are kept for it: its claims, and where it is bound. */
     node_set reserved_on;
-    uint64_t reserved_mib; /* what it needs there */
+    uint64_t reserved_mib;      /* what it needs there */
+    uint64_t reserved_huge_mib; /* the part of it that is in huge pages */
     uint32_t reserved_cpus;
     uint64_t walked;      /* the last entry that followed start_after by way of it, in vain (order.c) */
     uint64_t touched;     /* the last entry that put it among s->touched */
@@ -775,6 +777,7 @@ struct witness {
 /* What is spoken for on each node. */
 struct usage {
     uint64_t mib[NODES_MAX + 1];
+    uint64_t huge_mib[NODES_MAX + 1]; /* the part of mib that is in huge pages */
     uint32_t cpus[NODES_MAX + 1];
 };
 
@@ -1067,6 +1070,10 @@ uint32_t vm_where(const struct state *s, const struct vm *vm);
 /* What VMs may use of a node, its reserve taken off; of CPUs in vCPUs, UINT32_MAX when they are not counted.
  * What is spoken for: VMs with a claim there or on their way there, memory with their overhead. */
 uint64_t node_memory_mib(const struct state *s, const struct node *n);
+/* The node's huge pages that stay idle if its VMs use huge_mib of them. Other VMs cannot use that memory. */
+uint64_t node_idle_huge_mib(const struct node *n, uint64_t huge_mib);
+/* The VM's memory if its definition asks for huge pages, even for only a part of it; otherwise 0. */
+uint64_t vm_huge_mib(const struct vm *vm);
 uint32_t node_vcpus(const struct state *s, const struct node *n);
 uint64_t node_memory_used_mib(const struct state *s, uint32_t node);
 uint32_t node_vcpus_used(const struct state *s, uint32_t node);

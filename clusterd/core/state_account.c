@@ -16,6 +16,16 @@ uint64_t node_memory_mib(const struct state *s, const struct node *n)
     return n->memory_mib > s->opt.memory_reserve_mib ? n->memory_mib - s->opt.memory_reserve_mib : 0;
 }
 
+uint64_t node_idle_huge_mib(const struct node *n, uint64_t huge_mib)
+{
+    return n->hugepages_mib > huge_mib ? n->hugepages_mib - huge_mib : 0;
+}
+
+uint64_t vm_huge_mib(const struct vm *vm)
+{
+    return vm->xml != NULL && strstr(vm->xml, "<hugepages") != NULL ? vm->memory_mib : 0;
+}
+
 uint32_t node_vcpus(const struct state *s, const struct node *n)
 {
     uint64_t cpus = n->cpus > s->opt.cpu_reserve ? n->cpus - s->opt.cpu_reserve : 0;
@@ -60,6 +70,7 @@ static void spend(struct state *s, const struct vm *vm, bool back)
         unsigned id = (unsigned)__builtin_ctzll(left) + 1;
 
         s->used.mib[id] += back ? -vm->reserved_mib : vm->reserved_mib;
+        s->used.huge_mib[id] += back ? -vm->reserved_huge_mib : vm->reserved_huge_mib;
         s->used.cpus[id] += back ? -vm->reserved_cpus : vm->reserved_cpus;
     }
 }
@@ -85,12 +96,13 @@ void state_account_vm(struct state *s, struct vm *vm)
 {
     const struct op *o = vm->op ? state_op(s, vm->op) : NULL;
     node_set before = vm->reserved_on;
-    uint64_t mib = vm->reserved_mib;
+    uint64_t mib = vm->reserved_mib, huge_mib = vm->reserved_huge_mib;
     uint32_t cpus = vm->reserved_cpus;
 
     spend(s, vm, true);
     vm->reserved_on = reserves_on(vm, o);
     vm->reserved_mib = vm->memory_mib + s->opt.vm_overhead_mib;
+    vm->reserved_huge_mib = vm_huge_mib(vm);
     vm->reserved_cpus = vm->cpus;
     spend(s, vm, false);
     vm->queued = o != NULL && o->kind == OP_START && o->state == OPS_QUEUED && vm->claims == 0 ? o->to : 0;
@@ -101,6 +113,7 @@ void state_account_vm(struct state *s, struct vm *vm)
     /* Where it leaves there is room; where it comes, those that rules keep together with it may follow. */
     s->room += (before & ~vm->reserved_on) != 0 || (before != vm->reserved_on && vm->rules > 0);
     s->room += vm->reserved_mib < mib || vm->reserved_cpus < cpus; /* it was made smaller */
+    s->room += vm->reserved_huge_mib != huge_mib;
     s->room +=
         is_kept_together(vm); /* whether it is to run as well, or not any more, is the others' matter too */
 }
@@ -253,7 +266,7 @@ void state_account(struct state *s)
 
 bool state_accounts(const struct state *s)
 {
-    struct usage u = {{0}, {0}};
+    struct usage u = {{0}, {0}, {0}};
     unsigned ended = 0, node_ops = 0;
 
     for (unsigned i = 0; i < s->vms; i++) {
@@ -265,6 +278,7 @@ bool state_accounts(const struct state *s)
         }
         for (node_set left = vm->reserved_on; left != 0; left &= left - 1) {
             u.mib[__builtin_ctzll(left) + 1] += vm->memory_mib + s->opt.vm_overhead_mib;
+            u.huge_mib[__builtin_ctzll(left) + 1] += vm_huge_mib(vm);
             u.cpus[__builtin_ctzll(left) + 1] += vm->cpus;
         }
     }

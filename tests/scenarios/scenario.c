@@ -34,7 +34,11 @@ static void play_vm(struct rig *r, char **words, unsigned n, bool seen)
             die("no KEY=VALUE", words[i]);
         }
         *eq = '\0';
-        event_put(&e, words[i], eq + 1);
+        if (strcmp(words[i], "xml") == 0) {
+            event_set_text(&e, eq + 1);
+        } else {
+            event_put(&e, words[i], eq + 1);
+        }
     }
     if (event_get(&e, "memory_mib") == NULL) {
         event_put(&e, "memory_mib", "512");

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include <cmocka.h>
+#include <glib.h>
 
 static int load(const char *text, size_t len, struct conf *c, struct err *err)
 {
@@ -52,6 +53,36 @@ static void defaults_hold(void **state)
     assert_true(c.memory_mib > 0);
     assert_int_equal(conf_load(&c, "/tmp/no-such-file", 0, &err), RC_BAD_INPUT);
     assert_non_null(strstr(err.msg, "/tmp/no-such-file"));
+}
+
+static void put_pool(const char *pools, const char *name, const char *pages, const char *surplus)
+{
+    g_autofree char *pool = g_build_filename(pools, name, NULL);
+    g_autofree char *pages_file = g_build_filename(pool, "nr_hugepages", NULL);
+    g_autofree char *surplus_file = g_build_filename(pool, "surplus_hugepages", NULL);
+
+    assert_int_equal(g_mkdir_with_parents(pool, 0700), 0);
+    assert_true(g_file_set_contents(pages_file, pages, -1, NULL));
+    assert_true(g_file_set_contents(surplus_file, surplus, -1, NULL));
+}
+
+static void reserved_huge_pages_are_not_for_ordinary_vms(void **state)
+{
+    g_autofree char *pools = g_dir_make_tmp(NULL, NULL);
+    g_autofree char *remove = g_strdup_printf("rm -r %s", pools);
+    struct conf c;
+
+    (void)state;
+    conf_default_memory(&c, 65536, pools);
+    assert_int_equal(c.memory_mib, 57344);
+    assert_int_equal(c.hugepages_mib, 0);
+
+    put_pool(pools, "hugepages-1048576kB", "56\n", "0\n");
+    put_pool(pools, "hugepages-2048kB", "1524\n", "500\n");
+    conf_default_memory(&c, 65536, pools);
+    assert_int_equal(c.memory_mib, 57344);
+    assert_int_equal(c.memory_mib - c.hugepages_mib, 4096); /* 6 GiB are left, and the host keeps 2 GiB */
+    assert_true(g_spawn_command_line_sync(remove, NULL, NULL, NULL, NULL));
 }
 
 static void settings_are_taken(void **state)
@@ -272,6 +303,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(defaults_hold),
+        cmocka_unit_test(reserved_huge_pages_are_not_for_ordinary_vms),
         cmocka_unit_test(settings_are_taken),
         cmocka_unit_test(mistakes_are_named),
         cmocka_unit_test(editor_forms_are_read),

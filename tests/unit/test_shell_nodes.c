@@ -1202,6 +1202,22 @@ static void corosync_hears_of_a_new_address(void **state)
     kit_close(&k);
 }
 
+static void a_node_reports_its_huge_pages(void **state)
+{
+    struct kit k;
+
+    (void)state;
+    kit_open(&k);
+    (void)snprintf(k.sh->base.cfg.address, sizeof k.sh->base.cfg.address, "10.0.0.1");
+    k.sh->base.cfg.hugepages_mib = 512;
+    kit_pass(&k, 100);
+    assert_int_equal(shell_state(k.sh)->node[1].hugepages_mib, 512);
+    k.sh->base.cfg.hugepages_mib = 0;
+    kit_pass(&k, 100);
+    assert_int_equal(shell_state(k.sh)->node[1].hugepages_mib, 0);
+    kit_close(&k);
+}
+
 /* A9: of two nodes one's clusterd is stopped, and its VMs run on. The other one goes on alone. */
 static void who_is_stopped_takes_no_vote_along(void **state)
 {
@@ -1404,6 +1420,7 @@ int main(void)
         cmocka_unit_test(who_runs_a_vm_is_not_removed),
         cmocka_unit_test(only_who_was_removed_leaves),
         cmocka_unit_test(corosync_hears_of_a_new_address),
+        cmocka_unit_test(a_node_reports_its_huge_pages),
         cmocka_unit_test(who_is_stopped_takes_no_vote_along),
         cmocka_unit_test(in_a_dispute_no_vote_rests),
         cmocka_unit_test(what_is_answered_waits_no_more),

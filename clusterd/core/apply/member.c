@@ -36,6 +36,7 @@ int apply_node_address(struct apply *a)
     }
     text_copy(n->address, sizeof n->address, address);
     n->userspace = a->s->level >= 3 ? event_get_u64(a->e, "userspace", 0) : 0;
+    n->hugepages_mib = a->s->level >= 8 ? event_get_u64(a->e, "hugepages_mib", 0) : 0;
     return 0;
 }
 

@@ -55,7 +55,7 @@ struct unit {
     struct vm **vm; /* borrowed from decide.member */
     unsigned vms;
     uint32_t priority, cpus;
-    uint64_t mib;
+    uint64_t mib, huge_mib;
     int64_t demand; /* of CPU time (load.h) */
     int32_t starts; /* how many of its VMs need a start */
     node_set nodes; /* possible ones, but for room and for other units */

@@ -18,7 +18,7 @@ static bool is_to_run(const struct vm *vm, const struct volume *v)
  * *all receives their total. */
 static unsigned fitting(const struct decide *d, const struct volume *v, uint32_t node, unsigned *all)
 {
-    uint64_t mib = place_free_mib(d, node);
+    uint64_t mib = place_free_mib(d, node), huge_mib = d->used.huge_mib[node];
     uint32_t cpus = d->total.cpus[node] > d->used.cpus[node] ? d->total.cpus[node] - d->used.cpus[node] : 0;
     unsigned n = 0;
 
@@ -26,16 +26,18 @@ static unsigned fitting(const struct decide *d, const struct volume *v, uint32_t
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
         bool has_place = (place_occupied(vm) & NODE_BIT(node)) != 0;
+        uint64_t idle = node_idle_huge_mib(&d->s->node[node], huge_mib + vm->reserved_huge_mib);
 
         if (!is_to_run(vm, v)) {
             continue;
         }
         (*all)++;
         if ((place_possible(vm) & vm_hosts(vm) & NODE_BIT(node)) == 0 ||
-            (!has_place && (place_need_mib(d->s, vm) > mib || vm->cpus > cpus))) {
+            (!has_place && (place_need_mib(d->s, vm) + idle > mib || vm->cpus > cpus))) {
             continue;
         }
         mib -= has_place ? 0 : place_need_mib(d->s, vm);
+        huge_mib += has_place ? 0 : vm->reserved_huge_mib;
         cpus -= has_place ? 0 : vm->cpus;
         n++;
     }

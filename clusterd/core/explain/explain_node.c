@@ -12,6 +12,10 @@ static void explain_capacity(const struct explanation *e, const struct state *s,
 {
     explain_line(e, "memory: %s of %s allocated", mib_text(s->used.mib[n->id]).text,
                  mib_text(node_memory_mib(s, n)).text);
+    if (n->hugepages_mib != 0) {
+        explain_line(e, "huge pages: %s of that memory is only for VMs that use them (%s allocated)",
+                     mib_text(n->hugepages_mib).text, mib_text(s->used.huge_mib[n->id]).text);
+    }
     if (node_vcpus(s, n) != UINT32_MAX) {
         explain_line(e, "CPUs: %u of %u vCPUs allocated (%u CPUs, cpu_overcommit_percent=%u)",
                      s->used.cpus[n->id], node_vcpus(s, n), n->cpus, s->opt.cpu_overcommit_percent);

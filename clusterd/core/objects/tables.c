@@ -327,6 +327,7 @@ static const struct field node_fields[] = {
     {MEMBER(node, certificate), .level = 6},
     {MEMBER(node, no_tls), .level = 6},
     {MEMBER(node, offers), .level = 7},
+    {MEMBER(node, hugepages_mib), .level = 8},
     {MEMBER(node, libvirt.health), .level = 7, .range = LIBVIRT_HEALTHS},
     {MEMBER(node, libvirt.since), .level = 7},
     {MEMBER(node, libvirt.waited_ms), .level = 7},

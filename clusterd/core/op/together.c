@@ -171,6 +171,7 @@ static int check_all(struct apply *a, struct vm **group, unsigned n, uint32_t to
     for (unsigned i = 0; i < n && to != 0; i++) {
         if (group[i]->claims != 0 && (group[i]->reserved_on & NODE_BIT(to)) == 0) {
             a->s->used.mib[to] += place_need_mib(a->s, group[i]);
+            a->s->used.huge_mib[to] += group[i]->reserved_huge_mib;
             a->s->used.cpus[to] += group[i]->cpus;
             group[i]->plan = to;
         }
@@ -350,6 +351,7 @@ static void count_there(struct decide *d, struct vm *vm, uint32_t node, bool the
 {
     if (vm->claims != 0 && (vm->reserved_on & NODE_BIT(node)) == 0) {
         d->used.mib[node] += there ? place_need_mib(d->s, vm) : -place_need_mib(d->s, vm);
+        d->used.huge_mib[node] += there ? vm->reserved_huge_mib : -vm->reserved_huge_mib;
         d->used.cpus[node] += there ? vm->cpus : -vm->cpus;
         vm->plan = there ? node : 0;
     }

@@ -28,12 +28,25 @@ uint64_t place_need_mib(const struct state *s, const struct vm *vm)
     return vm->memory_mib + s->opt.vm_overhead_mib;
 }
 
+/* The node's huge pages that stay idle with the VM there. */
+static uint64_t idle_huge_mib(const struct state *s, const struct usage *u, const struct vm *vm,
+                              uint32_t node)
+{
+    bool counted = (place_occupied(vm) & NODE_BIT(node)) != 0;
+
+    if (s->node[node].hugepages_mib == 0) {
+        return 0;
+    }
+    return node_idle_huge_mib(&s->node[node], u->huge_mib[node] + (counted ? 0 : vm_huge_mib(vm)));
+}
+
 /* What is free for this VM: what is kept for it there is its own. */
 static uint64_t own_free_mib(const struct state *s, const struct usage *u, const struct vm *vm, uint32_t node)
 {
     uint64_t total = node_memory_mib(s, &s->node[node]), used = u->mib[node];
 
     used -= (place_occupied(vm) & NODE_BIT(node)) != 0 ? place_need_mib(s, vm) : 0;
+    used += idle_huge_mib(s, u, vm, node);
     return used < total ? total - used : 0;
 }
 
@@ -66,6 +79,12 @@ static enum place_bar barred(const struct state *s, const struct usage *u, const
                         "free (%s in total)",
                         mib_text(need).text, mib_text(s->opt.vm_overhead_mib).text, mib_text(mib).text,
                         mib_text(node_memory_mib(s, n)).text);
+        }
+        if (why != NULL && idle_huge_mib(s, u, vm, node) > 0) {
+            size_t len = strlen(why);
+
+            text_format(why + len, TEXT_SIZE - len, "; another %s is reserved as huge pages",
+                        mib_text(idle_huge_mib(s, u, vm, node)).text);
         }
         return BAR_ROOM;
     }
@@ -101,6 +120,7 @@ static const struct vm *ended_for_it(const struct decide *d, const struct vm *vm
 
         if (ended != NULL) {
             u.mib[node] += place_need_mib(d->s, ended);
+            u.huge_mib[node] += ended->reserved_huge_mib;
             u.cpus[node] += ended->cpus;
             last = ended;
         }
@@ -535,6 +555,7 @@ void place_take(struct decide *d, const struct vm *vm, uint32_t node)
 
     if ((place_occupied(vm) & NODE_BIT(node)) == 0 && d->placed != NULL) {
         d->used.mib[node] += place_need_mib(d->s, vm);
+        d->used.huge_mib[node] += vm->reserved_huge_mib;
         d->used.cpus[node] += vm->cpus;
         rating_count(d, vm, node, 1);
         if (vm->unit == 0 && vm->plan == 0) {

@@ -35,7 +35,9 @@ static node_set in_its_way(const struct unit *u)
 
 static bool has_room(const struct decide *d, const struct unit *u, uint32_t node)
 {
-    return d->used.mib[node] + u->mib <= d->total.mib[node] &&
+    uint64_t idle = node_idle_huge_mib(&d->s->node[node], d->used.huge_mib[node] + u->huge_mib);
+
+    return d->used.mib[node] + u->mib + idle <= d->total.mib[node] &&
            (uint64_t)d->used.cpus[node] + u->cpus <= d->total.cpus[node];
 }
 
@@ -48,6 +50,7 @@ static bool unit_fits(struct decide *d, const struct unit *u, uint32_t node)
 static void unit_put(struct decide *d, struct unit *u, uint32_t node)
 {
     d->used.mib[node] += u->mib;
+    d->used.huge_mib[node] += u->huge_mib;
     d->used.cpus[node] += u->cpus;
     d->expected.cpu[node] += u->demand;
     d->expected.starts[node] += u->starts;
@@ -60,6 +63,7 @@ static void unit_put(struct decide *d, struct unit *u, uint32_t node)
 static void unit_lift(struct decide *d, struct unit *u)
 {
     d->used.mib[u->choice.node] -= u->mib;
+    d->used.huge_mib[u->choice.node] -= u->huge_mib;
     d->used.cpus[u->choice.node] -= u->cpus;
     d->expected.cpu[u->choice.node] -= u->demand;
     d->expected.starts[u->choice.node] -= u->starts;
@@ -260,6 +264,7 @@ static void unit_join(struct decide *d, struct unit *u, struct vm *vm)
     u->vm[u->vms++] = vm;
     u->priority = order_priority(vm) > u->priority ? order_priority(vm) : u->priority;
     u->mib += place_need_mib(d->s, vm);
+    u->huge_mib += vm->reserved_huge_mib;
     u->cpus += vm->cpus;
     u->demand += load_demand(d->w->loads, vm);
     u->starts += vm->claims == 0;
@@ -285,6 +290,7 @@ static void give_back(struct decide *d, const struct vm *vm)
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
 
         d->used.mib[id] -= vm->reserved_mib;
+        d->used.huge_mib[id] -= vm->reserved_huge_mib;
         d->used.cpus[id] -= vm->reserved_cpus;
         rating_count(d, vm, id, -1);
     }
@@ -386,6 +392,7 @@ static void sum_ways(const struct decide *d, struct usage ways[PRIO_HIGH + 1])
         for (uint32_t p = PRIO_NONE; vm->op != 0 && p <= PRIO_HIGH; p++) {
             if (gives_way(d, vm, p, &node) != NULL) {
                 ways[p].mib[node] += vm->reserved_mib;
+                ways[p].huge_mib[node] += vm->reserved_huge_mib;
                 ways[p].cpus[node] += vm->reserved_cpus;
             }
         }
@@ -469,6 +476,7 @@ static void clear_way(struct decide *d, const struct unit *u, uint32_t node)
                 vm->queued != 0 ? u->vm[0]->name : down->name);
             decide_op_end(d, o, OPS_CANCELLED, why);
             d->used.mib[node] -= vm->reserved_mib;
+            d->used.huge_mib[node] -= vm->reserved_huge_mib;
             d->used.cpus[node] -= vm->reserved_cpus;
             rating_count(d, vm, node, -1);
             vm->unit = UNIT_NONE;
@@ -494,8 +502,10 @@ static bool make_way(struct decide *d, unsigned n)
         for (; left != 0 && u->choice.node == 0; left &= left - 1) {
             uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
             struct usage *w = &ways[u->priority];
+            uint64_t idle =
+                node_idle_huge_mib(&d->s->node[id], d->used.huge_mib[id] - w->huge_mib[id] + u->huge_mib);
 
-            if (w->mib[id] > 0 && d->used.mib[id] - w->mib[id] + u->mib <= d->total.mib[id] &&
+            if (w->mib[id] > 0 && d->used.mib[id] - w->mib[id] + u->mib + idle <= d->total.mib[id] &&
                 (uint64_t)d->used.cpus[id] - w->cpus[id] + u->cpus <= d->total.cpus[id]) {
                 clear_way(d, u, id);
                 unit_put(d, u, id);

@@ -25,7 +25,7 @@
  * of struct vm are scattered in memory. */
 struct item {
     struct vm *vm;
-    uint64_t mib;
+    uint64_t mib, huge_mib;
     uint32_t cpus, priority;
     unsigned at;    /* position in name order, to break ties */
     bool ruled;     /* the VM is in a rule; otherwise `vm` is not accessed */
@@ -63,7 +63,8 @@ static int item_cmp(const void *a, const void *b)
 /* Returns the node's free memory after adding the VM, or -1 if the VM does not fit. */
 static int64_t room_left(const struct decide *d, const struct item *it, uint32_t node)
 {
-    uint64_t mib = d->used.mib[node] + it->mib;
+    uint64_t idle = node_idle_huge_mib(&d->s->node[node], d->used.huge_mib[node] + it->huge_mib);
+    uint64_t mib = d->used.mib[node] + it->mib + idle;
 
     return mib <= d->total.mib[node] && (uint64_t)d->used.cpus[node] + it->cpus <= d->total.cpus[node]
                ? (int64_t)(d->total.mib[node] - mib)
@@ -95,6 +96,7 @@ static uint32_t put(struct decide *d, const struct item *it, node_set lost)
         node = place_best(d, fit, preferred, it->vm, &ground);
     }
     d->used.mib[node] += it->mib;
+    d->used.huge_mib[node] += it->huge_mib;
     d->used.cpus[node] += it->cpus;
     if (it->ruled) {
         it->vm->plan = node;
@@ -189,11 +191,12 @@ static void bound_make(struct round *r)
     for (node_set left = d->open; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
         uint64_t vcpus = d->total.cpus[id] > d->used.cpus[id] ? d->total.cpus[id] - d->used.cpus[id] : 0;
+        uint64_t unusable = mib + node_idle_huge_mib(&d->s->node[id], d->used.huge_mib[id]);
 
-        if (place_free_mib(d, id) > mib && vcpus > cpus) {
-            uint64_t share = (place_free_mib(d, id) - mib) / (vcpus - cpus) + 1;
+        if (place_free_mib(d, id) > unusable && vcpus > cpus) {
+            uint64_t share = (place_free_mib(d, id) - unusable) / (vcpus - cpus) + 1;
 
-            b->takes[id] = place_free_mib(d, id) - mib;
+            b->takes[id] = place_free_mib(d, id) - unusable;
             b->vcpu_mib = d->total.cpus[id] != UINT32_MAX && share > b->vcpu_mib ? share : b->vcpu_mib;
         }
     }
@@ -259,6 +262,7 @@ static struct item item_of(const struct round *r, struct vm *vm, uint32_t on)
 {
     return (struct item){.vm = vm,
                          .mib = place_need_mib(r->d.s, vm),
+                         .huge_mib = vm->reserved_huge_mib,
                          .cpus = vm->cpus,
                          .priority = vm->set.priority,
                          .at = r->items,
@@ -287,6 +291,7 @@ static bool start(struct round *r, struct vm *more, uint32_t to)
     for (node_set left = vm_claim_set(more) & more->reserved_on; left != 0;
          left &= left - 1) { /* a migration frees the source */
         r->d.used.mib[node_set_first(left)] -= more->reserved_mib;
+        r->d.used.huge_mib[node_set_first(left)] -= more->reserved_huge_mib;
         r->d.used.cpus[node_set_first(left)] -= more->reserved_cpus;
     }
     it.nodes &= to != 0 ? NODE_BIT(to) : ~(node_set)0;

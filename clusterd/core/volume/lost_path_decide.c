@@ -290,6 +290,7 @@ bool vms_fit_elsewhere(struct decide *d, uint32_t node, vm_filter leaves, bool a
         fit = to != 0;
         if (fit) {
             d->used.mib[to] += place_need_mib(d->s, vm);
+            d->used.huge_mib[to] += vm->reserved_huge_mib;
             d->used.cpus[to] += vm->cpus;
         } else {
             text_format(why, TEXT_SIZE, "VM '%s' could not be restarted on another node: %.250s", vm->name,

@@ -14,6 +14,7 @@ struct shell_config {
     uint64_t session;           /* random, new at each start of the daemon (A1, C2) */
     char address[ADDRESS_SIZE]; /* corosync addresses, one per link, comma-separated; may be empty */
     uint64_t memory_mib;        /* memory available to VMs */
+    uint64_t hugepages_mib;     /* the part of it that only VMs with huge pages can use */
     uint32_t cpus;
     uint32_t configured[NODES_MAX]; /* corosync's node list, used to create the cluster */
     unsigned configureds;

@@ -290,12 +290,14 @@ static void announce(struct proposals *q)
 static void announce_address(struct proposals *q)
 {
     const struct node *n = replica_self(q->replica);
+    /* Not in announce(): the feature level may rise only after that. */
+    uint64_t hugepages_mib = q->replica->st->level >= 8 ? q->base->cfg.hugepages_mib : 0;
     struct event e;
 
     if (n == NULL || q->base->cfg.address[0] == '\0') {
         return;
     }
-    if (strcmp(n->address, q->base->cfg.address) == 0 &&
+    if (strcmp(n->address, q->base->cfg.address) == 0 && n->hugepages_mib == hugepages_mib &&
         (n->userspace == q->base->cfg.userspace || q->replica->st->level < 3)) {
         return;
     }
@@ -305,7 +307,9 @@ static void announce_address(struct proposals *q)
     }
     event_init(&e, EV_NODE_ADDRESS);
     e.node = q->base->cfg.self;
-    if (event_put(&e, "address", q->base->cfg.address) == 0 && put_userspace(q, &e) == 0) {
+    if (event_put(&e, "address", q->base->cfg.address) == 0 && put_userspace(q, &e) == 0 &&
+        (hugepages_mib == 0 ||
+         event_putf(&e, "hugepages_mib", "%llu", (unsigned long long)hugepages_mib) == 0)) {
         propose(q, &e, 0);
     }
     event_fini(&e);
