@@ -173,10 +173,11 @@ extern struct sim sim;
 extern struct sim_options {
     int nodes, vms;
     bool witness;
-    uint64_t events;   /* the faults last for so many */
-    uint64_t chaos_ms; /* … or for so long */
-    bool keeps;        /* of faults, commands and agents' faults only those in keep happen */
-    uint64_t *keep;    /* sorted; as in sim.happened */
+    bool forced_quorum; /* a majority is lost for good, unless an earlier fault rules that out */
+    uint64_t events;    /* the faults last for so many */
+    uint64_t chaos_ms;  /* … or for so long */
+    bool keeps;         /* of faults, commands and agents' faults only those in keep happen */
+    uint64_t *keep;     /* sorted; as in sim.happened */
     size_t n_keep;
     bool first_only; /* a range ends with its first failure (of each job) */
 } options;

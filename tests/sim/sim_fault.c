@@ -459,6 +459,9 @@ void drive_fault(void)
         if (chance(30)) {
             messages_slow();
         }
+        if (options.forced_quorum && chance(400)) {
+            member_majority_gone(&sim.hosts[draw((uint64_t)sim.n)]);
+        }
     }
     stream_use(NULL);
 }
@@ -592,7 +595,7 @@ static void draw_character(void)
     sim.early_faults = chance(150);
     sim.migration_apart = chance(500);
     sim.lying_bmcs = chance(100);
-    sim.mixed_builds = chance(300);
+    sim.mixed_builds = chance(300) && !options.forced_quorum;
     sim.second_devices = chance(300);
     sim.mounts_differ = chance(200);
     sim.snapshot_entries = chance(500) ? 0 : (uint32_t)between(10, 200);
@@ -612,9 +615,12 @@ static void draw_character(void)
  * a while. */
 static void draw_builds(struct host *h)
 {
+    /* The releases, and less often level 1, at which every journal begins. */
+    static const unsigned levels[] = {1, 2, 2, 6, 6, 7, 7};
     uint64_t when = between(SECOND, 40 * SECOND);
-    unsigned older = FEATURE_LEVEL > 2 && chance(300) ? 1 : FEATURE_LEVEL - 1;
+    unsigned older = levels[draw(sizeof levels / sizeof levels[0])];
 
+    older = older < FEATURE_LEVEL ? older : FEATURE_LEVEL; /* --with-feature-level */
     h->level = h->known = older;
     at(when, ITEM_BUILD, h->id, FEATURE_LEVEL, 0);
     if (chance(300)) {

@@ -37,7 +37,7 @@ void member_draw(void)
     sim.n0 = sim.n;
     sim.grows = chance(300);
     sim.creates = chance(60) && sim.n0 >= 3 && !sim.early_faults;
-    sim.forces = chance(150) && sim.n0 >= 2;
+    sim.forces = (chance(150) || options.forced_quorum) && sim.n0 >= 2;
     sim.n += sim.grows ? (int)between(1, SPARES_MAX) : 0;
     sim.n = sim.n > sim.n0 + room ? sim.n0 + room : sim.n;
     qnetd_draw();

@@ -9,7 +9,7 @@
 /* One seed in six with an even number of hosts has one, and no draw of others changes by that. */
 void qnetd_draw(void)
 {
-    sim.qnetd.there = (sim.n0 == 2 || sim.n0 == 4) && sim.seed % 6 == 3;
+    sim.qnetd.there = (sim.n0 == 2 || sim.n0 == 4) && sim.seed % 6 == 3 && !options.forced_quorum;
     if (sim.qnetd.there) {
         sim.forces =
             false; /* whoever goes on by its word has lost nothing: no operator has to force anything */

@@ -34,6 +34,7 @@ struct record {
 struct range {
     uint64_t first, last;
     unsigned jobs, failures, printed;
+    uint64_t forced;               /* seeds in which a quorum was forced */
     uint64_t failed[FAILURES_MAX]; /* seeds */
     double seconds;
     struct record sum;
@@ -128,6 +129,9 @@ void print_options(void)
     if (options.witness) {
         printf(" --witness");
     }
+    if (options.forced_quorum) {
+        printf(" --forced-quorum");
+    }
     if (options.events > 0) {
         printf(" --events %llu", (unsigned long long)options.events);
     }
@@ -206,6 +210,7 @@ static bool collect_one(struct range *g, int fd, bool *busy, uint64_t *seed)
         return false;
     }
     add(&g->sum, &r);
+    g->forced += r.stats.quorums_forced > 0;
     if (r.failed) {
         failed_seed(g, *seed, r.failure);
     }
@@ -289,11 +294,22 @@ static bool record(const struct range *g, const char *path, const char *commit)
     return fclose(f) == 0;
 }
 
+/* Not every seed can force a quorum: a lost journal or a change of membership may come first. */
+static bool forced_often(const struct range *g, uint64_t seeds)
+{
+    bool often = 2 * g->forced >= seeds;
+
+    printf("sim: %sa quorum was forced in %llu of %llu seeds\n",
+           often ? "" : "FAILED: fewer than half: ", (unsigned long long)g->forced,
+           (unsigned long long)seeds);
+    return often;
+}
+
 static int run_range(struct range *g, const char *record_path, const char *commit)
 {
     uint64_t seeds = g->last - g->first + 1;
     bool plain = options.nodes == 0 && options.vms == 0 && options.events == 0 && options.chaos_ms == 0 &&
-                 !options.keeps && !options.first_only && !options.witness;
+                 !options.keeps && !options.first_only && !options.witness && !options.forced_quorum;
     unsigned missing;
 
     printf("seeds %llu to %llu", (unsigned long long)g->first, (unsigned long long)g->last);
@@ -319,6 +335,9 @@ static int run_range(struct range *g, const char *record_path, const char *commi
         printf("sim: FAILED: %u things were never reached, or are not in the table\n", missing);
         return 1;
     }
+    if (options.forced_quorum && !forced_often(g, seeds)) {
+        return 1;
+    }
     return g->failures ? 1 : 0;
 }
 
@@ -336,6 +355,7 @@ static int usage(void)
         "OPTIONS, instead of what the seed draws (a replay needs the same):\n"
         "  --nodes N, --vms M      how many\n"
         "  --witness               they have a disk witness\n"
+        "  --forced-quorum         a majority is lost, and the operator forces the quorum\n"
         "  --events N, --chaos MS  the faults last for so many events, for so long\n"
         "  --keep LIST             of faults f1, commands c1 and agents' faults a1 only these (or none)\n");
     return 2;
@@ -444,6 +464,8 @@ int main(int argc, char **argv)
             options.first_only = true;
         } else if (strcmp(argv[i], "--witness") == 0) {
             options.witness = true;
+        } else if (strcmp(argv[i], "--forced-quorum") == 0) {
+            options.forced_quorum = true;
         } else if (strcmp(argv[i], "--shrink") == 0) {
             a.shrinks = true;
         } else if (i + 1 < argc && parse_value(&a, argv[i], argv[i + 1])) {

@@ -77,7 +77,7 @@ void lun_draw(void)
 {
     uint64_t rng = stream(STREAM_CHARACTER, 3), *before = stream_use(&rng);
 
-    sim.witness.wanted = chance(250) || options.witness;
+    sim.witness.wanted = (chance(250) && !options.forced_quorum) || options.witness;
     if (sim.witness.wanted) {
         sim.n = chance(500) ? 2 : chance(500) ? 4 : (int)between(3, 5);
         sim.witness.disk = calloc(DISKS, sizeof *sim.witness.disk);
