@@ -1,6 +1,6 @@
 /*
  * replay.c - applies recorded journals (record.c), and prints the digest of the state after each entry. It
- * compiles against the core of release 4088aa94 too, so that the two can be compared: see `digests`.
+ * must keep this output, because `digests` compares it with that of the releases.
  *
  *   replay JOURNAL...             a line "JOURNAL INDEX KIND DIGEST" for each entry
  *   replay --state INDEX JOURNAL  the snapshot after that entry; strings(1) shows its texts

@@ -56,5 +56,8 @@ def isolate(build, scratch):
         (libexec / os.path.basename(program)).symlink_to(build / program)
     for program in MOCKED_PROGRAMS:
         (libexec / program).symlink_to(HERE / "mock")
+    agents = scratch / "ocf/resource.d/clusterd"  # for vm migrate --from-host
+    agents.mkdir(parents=True)
+    (agents / "VirtualMachine").symlink_to(HERE / "mock")
     os.environ.update(PATH=f"{libexec}:{build}:{HERE.parent / 'cli'}:{os.environ['PATH']}", TMPDIR=str(scratch),
-                      BUILD=str(build), TESTS=str(HERE.parent), TZ="UTC")
+                      BUILD=str(build), TESTS=str(HERE.parent), TZ="UTC", OCF_ROOT=str(scratch / "ocf"))
