@@ -264,6 +264,7 @@ static int not_saved(enum job_end end, time_t since)
         (void)virDomainResume(s.dom);
         (void)virt_note_halt(s.dom, false);
     }
+    vm_note_refusal(s.dom, s.why);
     state = vm_state_afterwards();
     /* A restarted libvirtd logs another reason after the real one. */
     saved = s.warm.complete ||

@@ -1,8 +1,31 @@
 #include "vm/blockers.h"
 
-#include "base/ocf.h"
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/hash.h"
+#include "common/json_access.h"
+#include "common/rc.h"
 #include "domain/blockers.h"
+#include "domain/needs.h"
+#include "domain/xml_read.h"
+#include "base/files.h"
+#include "base/ocf.h"
+#include "base/qemu.h"
+#include "base/qmp.h"
 #include "vm/vm.h"
+
+#define STATUS_MAX (16 << 20)
+
+/* QEMU's last answer. Each query rewrites libvirt's status file, which makes clusterd check the VM again.
+ * Without this cache that would never end. */
+struct answer {
+    struct hash key;
+    char reasons[200];
+};
 
 int vm_check_blockers(const struct domain *live)
 {
@@ -12,4 +35,126 @@ int vm_check_blockers(const struct domain *live)
         return OCF_SUCCESS;
     }
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s' cannot be live-migrated or saved: %s", vm.name, blocker);
+}
+
+static void status_path(char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%s/%s.xml", ocf_get("libvirt_run_dir"), vm.name);
+}
+
+static void cache_path(char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%s/%s.blockers", ocf_get("lock_dir"), vm.uuid);
+}
+
+/* Monitor commands may have added any device, and one more taints nothing. */
+static bool has_monitor_taint(void)
+{
+    CLEANUP(buf_fini) struct buf status = BUF_INIT;
+    char path[PATH_MAX];
+
+    status_path(path);
+    return files_read(path, STATUS_MAX, &status, NULL) == RC_OK && status.len > 0 &&
+           strstr((const char *)status.data, "<taint flag='custom-monitor'/>") != NULL;
+}
+
+/* An answer is valid for one QEMU process with one set of devices. A blocker also expires with the status
+ * file, because a monitor command may have removed it. */
+static struct hash key_of(const struct domain *live, const struct answer *answer)
+{
+    struct hash key = {.lo = (uint64_t)qemu_find(vm.uuid)};
+    char path[PATH_MAX];
+    struct stat st;
+
+    status_path(path);
+    if (answer->reasons[0] != '\0' && stat(path, &st) == 0) {
+        key = hash_bytes(key, &st.st_mtim, sizeof st.st_mtim);
+    }
+    return hash_bytes(key, live->xml, strlen(live->xml));
+}
+
+static bool read_cache(const struct domain *live, struct answer *answer)
+{
+    CLEANUP(buf_fini) struct buf cached = BUF_INIT;
+    char path[PATH_MAX];
+
+    cache_path(path);
+    if (files_read(path, sizeof *answer, &cached, NULL) != RC_OK || cached.len != sizeof *answer) {
+        return false;
+    }
+    memcpy(answer, cached.data, sizeof *answer);
+    answer->reasons[sizeof answer->reasons - 1] = '\0';
+    return hash_eq(answer->key, key_of(live, answer));
+}
+
+static bool ask_qemu(virDomainPtr dom, struct answer *answer)
+{
+    AUTO_JSON struct json_object *result = NULL;
+    struct json_object *reasons;
+    struct err e = ERR_INIT;
+    virDomainControlInfo control;
+    struct qmp q;
+    size_t len = 0;
+
+    qmp_of_domain(&q, dom);
+    /* The command would wait for a running migration or a hung QEMU. */
+    if (virDomainGetControlInfo(dom, &control, 0) < 0 || control.state != VIR_DOMAIN_CONTROL_OK ||
+        qmp_call(&q, "query-migrate", NULL, &result, &e) != RC_OK) {
+        return false;
+    }
+    *answer = (struct answer){.reasons = ""};
+    reasons = qmp_member(result, "blocked-reasons");
+    for (size_t i = 0; json_object_is_type(reasons, json_type_array) &&
+                       i < json_object_array_length(reasons) && len < sizeof answer->reasons;
+         i++) {
+        len += (size_t)snprintf(answer->reasons + len, sizeof answer->reasons - len, "%s%s",
+                                i > 0 ? "; " : "", qmp_text(json_object_array_get_idx(reasons, i), ""));
+    }
+    xml_printable(answer->reasons);
+    return true;
+}
+
+static void report_qemu_blocker(virDomainPtr dom, const struct domain *live)
+{
+    struct answer answer;
+    char path[PATH_MAX];
+
+    if (!read_cache(live, &answer)) {
+        if (!ask_qemu(dom, &answer)) {
+            ocf_say("again: QEMU cannot be asked for migration blockers now");
+            return;
+        }
+        answer.key = key_of(live, &answer);
+        cache_path(path);
+        (void)files_replace(path, &answer, sizeof answer, 0600, NULL);
+    }
+    if (answer.reasons[0] != '\0') {
+        ocf_say("blocker: QEMU reports \"%s\" (remove that device or setting)", answer.reasons);
+    }
+}
+
+void vm_report_blocker(virDomainPtr dom)
+{
+    CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
+    CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
+
+    if (vm_load_live(dom, &live, NULL) != RC_OK || domain_needs(&live, &needs) != RC_OK) {
+        ocf_say("again: the running domain's XML cannot be read");
+    } else if (needs.fixed != NULL || needs.blocker != NULL) {
+        ocf_say("blocker: %s", needs.fixed != NULL ? needs.fixed : needs.blocker);
+    } else if (domain_may_have_qemu_blocker(&live) || has_monitor_taint()) {
+        report_qemu_blocker(dom, &live); /* not for every VM, because libvirt marks it as tainted */
+    }
+}
+
+void vm_note_refusal(virDomainPtr dom, const char *error)
+{
+    struct answer answer;
+    char path[PATH_MAX];
+
+    if (strstr(error, "cannot migrate domain: ") != NULL) {
+        cache_path(path);
+        (void)unlink(path);
+        (void)ask_qemu(dom, &answer); /* taints the domain, and so makes clusterd check it */
+    }
 }

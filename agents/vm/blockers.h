@@ -2,9 +2,15 @@
 #ifndef CLUSTERD_AGENTS_BLOCKERS_H
 #define CLUSTERD_AGENTS_BLOCKERS_H
 
+#include <libvirt/libvirt.h>
+
 #include "domain/domain.h"
 
 /* Fails the action if the running VM's XML has a blocker that the cluster may not know yet. */
 int vm_check_blockers(const struct domain *live);
+/* Prints the VM's blocker if it has one, or "again" if that cannot be determined now. */
+void vm_report_blocker(virDomainPtr dom);
+/* A migration or save has failed with libvirt's `error`. If QEMU blocked it, the next report says so. */
+void vm_note_refusal(virDomainPtr dom, const char *error);
 
 #endif

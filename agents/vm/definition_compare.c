@@ -12,6 +12,7 @@
 #include "base/files.h"
 #include "domain/restart.h"
 #include "vm/action.h"
+#include "vm/blockers.h"
 #include "vm/definition.h"
 #include "vm/firmware.h"
 #include "vm/snapshots.h"
@@ -163,6 +164,7 @@ static int disks(struct action *a)
     }
     rc = vm_tell_changes(a->dom, &a->error) == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &a->error);
     snapshots_tell(a->dom);
+    vm_report_blocker(a->dom);
     return rc;
 }
 

@@ -414,9 +414,10 @@ struct result_row {
     X(files, .to = TO_HOST) /* checksum of the VM's host-local files */                                      \
     X(own, .to = TO_HOST)   /* the first host-local file */                                                  \
     X(fixed, .to = TO_HOST) /* why the VM can neither migrate live nor be saved */                           \
-    X(blocker, .to = TO_HOST, .level = 8, .stored_as = "fixed") /* domain/blockers.h */                      \
-    X(unnamed, .to = TO_HOST)                                   /* the VM runs on a deleted file */          \
-    X(lacks, .to = TO_SHELL)                                    /* the resource that the host lacks */       \
+    /* The same, for the reasons in domain/blockers.h. `disks` prints it for the running VM. */              \
+    X(blocker, .to = TO_HOST | TO_SHELL, .level = 8, .stored_as = "fixed")                                   \
+    X(unnamed, .to = TO_HOST)             /* the VM runs on a deleted file */                                \
+    X(lacks, .to = TO_SHELL)              /* the resource that the host lacks */                             \
     X(feature, .to = TO_HOST, .level = 7) /* the host lacks a feature of domain/features.h */                \
     X(needs, .to = TO_SHELL)              /* marks the output as complete */                                 \
     /* Results of `disks`, and of each action that may change the definition. */                             \

@@ -147,6 +147,7 @@ libcore_a_SOURCES = \
 	clusterd/core/tally.c clusterd/core/tally.h \
 	clusterd/core/timing.c clusterd/core/timing.h \
 	clusterd/core/transition.c clusterd/core/transition.h \
+	clusterd/core/vm/blocker.c clusterd/core/vm/blocker.h \
 	clusterd/core/vm/definition.c \
 	clusterd/core/vm/images.c clusterd/core/vm/images.h \
 	clusterd/core/vm/mobility.c \

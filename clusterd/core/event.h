@@ -244,7 +244,9 @@
     /* G3: node, subject, index as in an inventory; num = enum check_state, text = the answer; kv check */   \
     X(EV_VM_CHECK, "vm-check", 'F', 7)                                                                       \
     /* node; text = the networks of VMs that have no uplink there, one for each line */                      \
-    X(EV_NODE_UPLINKS, "node-uplinks", 'F', 7)
+    X(EV_NODE_UPLINKS, "node-uplinks", 'F', 7)                                                               \
+    /* why a running VM can neither migrate live nor be saved: node, subject, index; text, or none */        \
+    X(EV_VM_BLOCKER, "vm-blocker", 'F', 8)
 
 /* What to do about a refusal that the cluster's level is the reason of. */
 #define LEVEL_HINT "upgrade clusterd on every node; the feature level then rises automatically"

@@ -486,6 +486,8 @@ struct vm {
     /* Level 8. */
     uint64_t cpu_claim; /* index of the claim for which `processor` was reported; 0: a report is due */
     bool has_host_cpu;  /* the guest gets the CPU of each host that it moves to, as with host-passthrough */
+    char blocker[TEXT_SIZE]; /* what the running VM's node has reported (vm/blocker.h) */
+    bool fixed_by_blocker;   /* `fixed` is a copy of it, because the definition gives no reason */
 
     /* Derived from the above and from the operation; neither written nor part of the digest. */
     struct rule **rule; /* owned array: the rules that name it, by id */

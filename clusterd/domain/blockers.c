@@ -12,6 +12,7 @@ DEFINE_CLEANUP(cleanup_xpath_object, xmlXPathObject *, xmlXPathFreeObject)
 #define INVTSC            "feature[@name='invtsc']"
 #define TURNED_OFF        "@policy='disable' or @policy='forbid'"
 #define OR_SET_FREQUENCY  ", or add <timer name='tsc' frequency='HZ'/> to <clock>)"
+#define DEVICE_OPTIONS    "' -blockdev -cpu -device -drive -global -netdev -set -usbdevice -virtfs '"
 
 static const struct {
     const char *path; /* XPath */
@@ -51,4 +52,22 @@ const char *domain_blocker(const struct domain *d)
         }
     }
     return NULL;
+}
+
+bool domain_may_have_qemu_blocker(const struct domain *d)
+{
+    return matches(d,
+                   "/domain/*[local-name()='commandline']/*/@value[contains(" DEVICE_OPTIONS ", "
+                   "concat(' -', translate(., '-', ''), ' '))] | "
+                   "/domain/*[local-name()='override'] | "
+                   "/domain/devices/*[@type='vhostuser' or @type='vhostvdpa' or driver/@name='vhostuser'] | "
+                   "/domain/devices/crypto | "
+                   "/domain/devices/disk[@type='dir' or target/@bus='nvme'] | "
+                   "/domain/devices/hostdev[@type='scsi_host'] | "
+                   "/domain/devices/input[@type='passthrough'] | "
+                   "/domain/devices/interface[model/@type='usb-net'] | "
+                   "/domain/devices/iommu[@model='amd'] | "
+                   "/domain/devices/serial[target/@type='usb-serial'] | "
+                   "/domain/devices/sound[@model='usb' or @model='virtio'] | "
+                   "/domain/devices/video[model/acceleration/@accel3d='yes']");
 }

@@ -11,4 +11,7 @@
 /* The first blocker, with its remedy, as a static text that can follow "because". NULL: there is none. */
 const char *domain_blocker(const struct domain *d);
 
+/* Whether the domain has a device or a QEMU argument for which QEMU may block migration. */
+bool domain_may_have_qemu_blocker(const struct domain *d);
+
 #endif

@@ -6,6 +6,7 @@ import re
 import signal
 import threading
 import time
+from xml.etree import ElementTree
 
 from hosts import (
     AGENTS,
@@ -54,6 +55,48 @@ def a_saved_state_is_restored_paused_and_once():
     vm.kept_all(before)
     expect(not host(2).file(vm.state).exists(), "it is spent once the VM runs again (S7)")
     vm.fails(2, "save", "'state_file'", rc=6, state_file="relative")
+
+
+@test
+def a_state_that_no_host_could_load_is_not_saved():
+    vm = Vm("g1").fresh(1)
+    vm.ok(1, "stop", **QUICK_STOP)
+    nested = f"{VOLUME}/g1/nested.xml"
+    domain = ElementTree.fromstring(vm.text())
+    features = domain.find("features")
+    if features is None:
+        features = ElementTree.SubElement(domain, "features")
+    features.append(ElementTree.fromstring("<hyperv><reenlightenment state='on'/></hyperv>"))
+    host(1).file(nested).write_bytes(ElementTree.tostring(domain))
+    vm.ok(1, "start", config=nested)
+    for warm in ("0", "1"):  # the definition lacks the feature: the running domain counts
+        vm.fails(1, "save", "remove <reenlightenment>", warm=warm)
+    vm.fails(1, "migrate_to", "remove <reenlightenment>", **vm.move(1, 2))
+    vm.is_at(1)
+    vm.ok(1, "stop", **QUICK_STOP)
+
+
+@test
+def qemu_is_asked_for_blockers_only_with_a_reason_and_once():
+    vm = Vm("g1").fresh(1)
+    status = host(1).file("/run/libvirt/qemu/g1.xml")
+
+    def blockers():
+        return [line for line in vm.ok(1, "disks").out if line.startswith("blocker:")]
+
+    expect(not blockers() and "custom-monitor" not in status.read_text(), "an ordinary VM is not tainted")
+    host(1).run("virsh", "qemu-monitor-command", "g1", "--hmp", "device_add nvme,serial=1")
+    expect("nvme" in str(blockers()), "QEMU's reason is reported")
+    written = status.stat().st_mtime_ns
+    expect(blockers() and status.stat().st_mtime_ns == written, "the second answer is from the cache")
+    vm.fresh(1)
+    expect(not blockers(), "a restart ends it")
+    host(1).run("virsh", "qemu-monitor-command", "g1", "--hmp", "info status")
+    expect(not blockers(), "a tainted VM need not be blocked")
+    host(1).run("virsh", "qemu-monitor-command", "g1", "--hmp", "device_add nvme,serial=1")
+    vm.fails(1, "save", "nvme")
+    expect("nvme" in str(blockers()), "libvirt's refusal discards the cached answer")
+    vm.ok(1, "stop", **QUICK_STOP)
 
 
 @test

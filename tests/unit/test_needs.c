@@ -8,6 +8,7 @@
 
 #include "common/rc.h"
 #include "domain/admit.h"
+#include "domain/blockers.h"
 #include "domain/needs.h"
 
 #define VOLUMES "/var/lib/clusterd/volumes"
@@ -234,10 +235,37 @@ static void each_setting_has_its_outcome(void **unused)
     }
 }
 
+#define QEMU_ARG(value)                                                                                      \
+    "<commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'><arg value='" value "'/></commandline>"
+
+static void qemu_is_queried_only_for_unusual_domains(void **unused)
+{
+    static const struct {
+        const char *xml;
+        bool queried;
+    } cases[] = {
+        {HEAD "<devices><sound model='ich9'/><input type='tablet'/></devices></domain>", false},
+        {HEAD "<devices><sound model='usb'/></devices></domain>", true},
+        {HEAD "<devices><interface type='vhostuser'/></devices></domain>", true},
+        {HEAD QEMU_ARG("-fw_cfg") "</domain>", false},
+        {HEAD QEMU_ARG("-device") "</domain>", true},
+        {HEAD QEMU_ARG("--cpu") "</domain>", true},
+    };
+    struct domain d;
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(domain_load(cases[i].xml, strlen(cases[i].xml), "the XML", &d, NULL), RC_OK);
+        assert_int_equal(domain_may_have_qemu_blocker(&d), cases[i].queried);
+        domain_fini(&d);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_device_has_its_outcome),
-                                       cmocka_unit_test(each_setting_has_its_outcome)};
+                                       cmocka_unit_test(each_setting_has_its_outcome),
+                                       cmocka_unit_test(qemu_is_queried_only_for_unusual_domains)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -290,6 +290,35 @@ static void the_whole_definition_follows(void **state)
     kit_close(&k);
 }
 
+static void a_running_blocker_comes_and_goes(void **state)
+{
+    static const char blocked[] = "disks: as defined\nblocker: nvme\n";
+    static const char changed[] = "libvirt: ok\nvm " UUID " running web pid=3 lock=free rev=20\nend 1\n";
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    k.sh->replica.st->level = 7;
+    kit_end(&k, begin_look(&k), 0, REV);
+    kit_end(&k, kit_find(&k, "disks"), 0, blocked);
+    assert_string_equal(web(&k)->fixed, "");
+    k.sh->replica.st->level = 8;
+    for (int i = 0; i < 2; i++) { /* the second check confirms that the state has it */
+        kit_end(&k, begin_look(&k), 0, REV);
+        kit_end(&k, kit_find(&k, "disks"), 0, blocked);
+        assert_string_equal(web(&k)->fixed, "nvme");
+    }
+    kit_end(&k, begin_look(&k), 0, REV);
+    assert_null(kit_find(&k, "disks"));
+    kit_end(&k, begin_look(&k), 0, changed);
+    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\nagain: QEMU is busy\n");
+    assert_string_equal(web(&k)->fixed, "nvme");
+    kit_end(&k, begin_look(&k), 0, changed);
+    kit_end(&k, kit_find(&k, "disks"), 0, "disks: as defined\n");
+    assert_string_equal(web(&k)->fixed, "");
+    kit_close(&k);
+}
+
 /* S6: an edit that waits for the next start gets what the running VM was given, and is dropped once the VM
  * has all of it; another edit that came in between is left alone. */
 static void the_next_definition_follows_too(void **state)
@@ -568,7 +597,7 @@ static void add_vms(struct kit *k, unsigned first, unsigned end)
 
     for (unsigned i = first; i < end; i++) {
         snprintf(name, sizeof name, "vm%u", i);
-        snprintf(uuid, sizeof uuid, MANY_UUID "%u", i);
+        snprintf(uuid, sizeof uuid, MANY_UUID "%u", i % 100);
         assert_int_equal(kit_command(k, EV_CMD_VM_ADD, name, name, "uuid", uuid, "memory_mib", "64", NULL),
                          0);
     }
@@ -660,6 +689,7 @@ int main(void)
         cmocka_unit_test(an_image_below_a_disk_is_needed),
         cmocka_unit_test(an_old_look_at_disks_tells_nothing),
         cmocka_unit_test(the_whole_definition_follows),
+        cmocka_unit_test(a_running_blocker_comes_and_goes),
         cmocka_unit_test(the_next_definition_follows_too),
         cmocka_unit_test(an_edit_during_a_comparison_is_kept),
         cmocka_unit_test(a_look_that_did_not_start_fails_no_volume),

@@ -4,6 +4,7 @@
 #include "core/fence/verify.h"
 #include "core/guest/guest.h"
 #include "core/node/hung_libvirt.h"
+#include "core/vm/blocker.h"
 #include "core/vm/images.h"
 #include "core/node/losses.h"
 #include "core/vm/processor.h"
@@ -287,6 +288,7 @@ static const enum reach reaches[EV_COUNT] = {
     [EV_CMD_SITE_REPORT] = REACH_NAMED,
     [EV_VM_PROCESSOR] = REACH_SUBJECT,
     [EV_VM_MACHINE] = REACH_SUBJECT,
+    [EV_VM_BLOCKER] = REACH_SUBJECT,
     [EV_NODE_CERTIFICATE] = REACH_NAMED,
     [EV_CMD_NETWORK_ADD] = REACH_NAMED,
     [EV_CMD_NETWORK_REMOVE] = REACH_NAMED,
@@ -383,6 +385,7 @@ static int dispatch(struct apply *a)
         [EV_VM_PROCESSOR] = apply_vm_processor,
         [EV_NODE_OFFERS] = apply_node_offers,
         [EV_VM_MACHINE] = apply_vm_machine,
+        [EV_VM_BLOCKER] = apply_vm_blocker,
         [EV_NODE_CERTIFICATE] = apply_node_certificate,
         [EV_NODE_LIBVIRT] = apply_node_libvirt,
         [EV_NODE_NETWORKS] = apply_node_networks,

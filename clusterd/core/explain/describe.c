@@ -376,6 +376,11 @@ static bool describe_vm(const struct state *s, const struct event *e, char *out,
     } else if (e->kind == EV_VM_MACHINE) {
         text_format(out, size, "node '%s' reported the machine type of VM '%s'%s%s", node_name(s, e->node),
                     e->subject, colon, text);
+    } else if (e->kind == EV_VM_BLOCKER) {
+        text_format(out, size, "node '%s' reported that VM '%s' %s%s%s", node_name(s, e->node), e->subject,
+                    e->text != NULL ? "cannot be live-migrated or saved"
+                                    : "no longer has a migration blocker",
+                    colon, text);
     } else if (e->kind == EV_BALANCE_RESULT) {
         text_format(out, size, "result of migrating VM '%s' from node '%s' to node '%s' to balance the load",
                     e->subject, node_name(s, e->node), node_name(s, e->to));

@@ -350,6 +350,8 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, check_avoids), .level = 7, .range = NODES_MAX + 1},
     {MEMBER(vm, cpu_claim), .level = HOST_CPU_LEVEL},
     {MEMBER(vm, has_host_cpu), .level = HOST_CPU_LEVEL},
+    {MEMBER(vm, blocker), .level = 8},
+    {MEMBER(vm, fixed_by_blocker), .level = 8},
 };
 const struct object_type vm_type = {"vm add", vm_fields, sizeof vm_fields / sizeof vm_fields[0]};
 

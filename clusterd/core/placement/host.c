@@ -5,6 +5,7 @@
  * same path on two hosts count as the same file only if their checksums match.
  */
 #include "core/op/op.h"
+#include "core/vm/blocker.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +18,7 @@
 bool vm_takes_of_host(const struct vm *vm)
 {
     return vm->files != NULL || vm->files_ran != 0 || (vm->lacks & ~vm->lacks_feature) != 0 ||
-           vm->fixed[0] != '\0';
+           vm_defined_blocker(vm)[0] != '\0';
 }
 
 /* Returns the checksum that a node's files must have: that of the node where the VM last ran, or else the
@@ -213,7 +214,7 @@ bool vm_host_differs(const struct state *s, const struct vm *vm, const struct ev
         return true;
     }
     return files != files_of(e) || lacks != (e->num != 0) || ran_after(vm, e) != vm->files_ran ||
-           strncmp(vm->fixed, text_of(e, "fixed"), sizeof vm->fixed - 1) != 0;
+           strncmp(vm_defined_blocker(vm), text_of(e, "fixed"), sizeof vm->fixed - 1) != 0;
 }
 
 static int put_files(struct vm *vm, uint32_t node, uint64_t files)
@@ -312,7 +313,7 @@ int apply_vm_host(struct apply *a)
     if (event_get(e, "own") != NULL || (vm->files == NULL && vm->files_ran == 0)) {
         text_copy(vm->tied, sizeof vm->tied, text_of(e, "own"));
     }
-    text_copy(vm->fixed, sizeof vm->fixed, text_of(e, "fixed"));
+    vm_set_defined_blocker(vm, text_of(e, "fixed"));
     return 0;
 }
 

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/net_disk.h"
+#include "core/vm/blocker.h"
 #include "core/vm/images.h"
 
 /* ---- reading a definition from an event ---- */
@@ -187,6 +188,7 @@ static void settle(const struct state *s, struct vm *vm)
     }
     memset(vm->restart, 0, sizeof vm->restart);
     vm->stuck_live = vm->found = false;
+    vm_set_running_blocker(vm, NULL);
     /* Only `vm start` clears this for a VM that should run. */
     vm->suspended = vm->suspended && vm->wanted == WANT_RUNNING;
     if (!due) {

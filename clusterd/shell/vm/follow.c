@@ -13,9 +13,9 @@ void follow_fini(struct follow *d)
 }
 
 /* Returns a nonzero key for a revision and a definition that are known to match. */
-static uint64_t settled_key(uint64_t rev, struct hash xml)
+static uint64_t settled_key(const struct follow *d, uint64_t rev, struct hash xml)
 {
-    uint64_t key = rev ^ xml.lo;
+    uint64_t key = (rev ^ xml.lo) + d->replica->st->level; /* a higher level may record more */
 
     return key != 0 ? key : 1;
 }
@@ -68,7 +68,7 @@ void follow_consider(struct follow *d, const struct listing *list)
         const struct claim *c = vm != NULL ? vm_claim(vm, d->base->cfg.self) : NULL;
 
         if (c != NULL && (c->obs == OBS_RUNNING || list->vm[i].obs == OBS_RUNNING) && !is_asked(d, vm) &&
-            noted_get(&d->settled, vm->uuid) != settled_key(list->vm[i].rev, vm->xml_hash)) {
+            noted_get(&d->settled, vm->uuid) != settled_key(d, list->vm[i].rev, vm->xml_hash)) {
             ask(d, vm, list->vm[i].rev);
         }
     }
@@ -286,6 +286,22 @@ static bool is_outdated(const struct run *r, const struct vm *vm)
     return !hash_eq(r->xml_hash, vm->xml_hash) || (edit != NULL && !hash_eq(r->next_hash, edit->xml_hash));
 }
 
+/* False: the state does not have this blocker yet. A report may be rejected, so the VM is checked again. */
+static bool report_blocker(struct follow *d, const struct run *r, const struct vm *vm, const char *output)
+{
+    const struct event e = {.kind = EV_VM_BLOCKER, .index = r->index};
+    char text[TEXT_SIZE] = "";
+
+    (void)output_value(output, RESULT_blocker, text, sizeof text);
+    if (d->replica->st->level < event_level(e.kind) || strcmp(text, vm->blocker) == 0) {
+        return true;
+    }
+    if (vm->claims == 1 && propose_about(d->proposals, vm->name, &e, text[0] != '\0' ? text : NULL) != 0) {
+        base_fail(d->base, "cannot report the migration blockers of VM '%s' to the cluster", vm->name);
+    }
+    return false;
+}
+
 void follow_done(struct follow *d, struct run *r, const struct run_result *res)
 {
     const struct vm *vm = state_vm(d->replica->st, r->job.subject);
@@ -300,8 +316,9 @@ void follow_done(struct follow *d, struct run *r, const struct run_result *res)
             vm->name, res->reason);
     } else if (!ended && is_outdated(r, vm)) {
         ask(d, vm, r->rev);
-    } else if (!ended && follow_told(d, r, res->output) == 0 && done) {
-        noted_put(&d->settled, vm->uuid, settled_key(r->rev, r->xml_hash));
+    } else if (!ended && follow_told(d, r, res->output) == 0 && done &&
+               report_blocker(d, r, vm, res->output)) {
+        noted_put(&d->settled, vm->uuid, settled_key(d, r->rev, r->xml_hash));
     }
     run_free(d->runs, r);
 }

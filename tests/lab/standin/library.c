@@ -532,6 +532,11 @@ int virDomainSaveFlags(virDomainPtr domain, const char *to, const char *dxml, un
     return unsupported();
 }
 
+int virDomainGetControlInfo(virDomainPtr domain, virDomainControlInfoPtr info, unsigned int flags)
+{
+    return unsupported();
+}
+
 int virDomainQemuMonitorCommand(virDomainPtr domain, const char *cmd, char **result, unsigned int flags)
 {
     return unsupported();

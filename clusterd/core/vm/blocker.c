@@ -1,0 +1,40 @@
+#include "core/vm/blocker.h"
+
+#include "core/op/op.h"
+
+const char *vm_defined_blocker(const struct vm *vm)
+{
+    return vm->fixed_by_blocker ? "" : vm->fixed;
+}
+
+void vm_set_defined_blocker(struct vm *vm, const char *text)
+{
+    vm->fixed_by_blocker = text[0] == '\0' && vm->blocker[0] != '\0';
+    text_copy(vm->fixed, sizeof vm->fixed, vm->fixed_by_blocker ? vm->blocker : text);
+}
+
+void vm_set_running_blocker(struct vm *vm, const char *text)
+{
+    text_copy(vm->blocker, sizeof vm->blocker, text);
+    if (vm_defined_blocker(vm)[0] == '\0') {
+        vm_set_defined_blocker(vm, "");
+    }
+}
+
+int apply_vm_blocker(struct apply *a)
+{
+    const struct event *e = a->e;
+    struct vm *vm = the_vm(a);
+    const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
+
+    if (vm == NULL) {
+        return a->out->rc;
+    }
+    if (e->node != e->origin || c == NULL || vm->claims != 1 || e->index < c->index) {
+        return reject(a, RC_REFUSED,
+                      "the report of migration blockers is out of date: VM '%s' has stopped or is migrating",
+                      vm->name);
+    }
+    vm_set_running_blocker(vm, e->text);
+    return 0;
+}

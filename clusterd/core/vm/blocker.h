@@ -1,0 +1,20 @@
+/*
+ * blocker.h - the two sources of vm->fixed, the reason why a VM can neither migrate live nor be saved.
+ *
+ * Every node checks the VM's definition (EV_VM_HOST). The node that runs the VM also checks the running
+ * domain and its QEMU (EV_VM_BLOCKER). The definition's reason takes precedence.
+ */
+#ifndef CLUSTERD_CORE_BLOCKER_H
+#define CLUSTERD_CORE_BLOCKER_H
+
+#include "core/apply/apply.h"
+
+/* The reason in the VM's definition; "": there is none. */
+const char *vm_defined_blocker(const struct vm *vm);
+void vm_set_defined_blocker(struct vm *vm, const char *text);
+/* text: NULL or "" if there is none. */
+void vm_set_running_blocker(struct vm *vm, const char *text);
+
+int apply_vm_blocker(struct apply *a);
+
+#endif
