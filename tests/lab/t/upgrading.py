@@ -1,0 +1,105 @@
+"""A release is upgraded to this version, node by node under running VMs: both work side by side, each clusterctl with
+each daemon, and a node can go back (A13)."""
+
+import json
+import time
+
+import older
+from vms import check, timed_check, wait_until
+from lablib import cluster  # vms knows where it is
+
+FILES = {**older.DAEMON, **older.AGENTS}
+OLD_CTL = f"{older.PLACE}/clusterctl"
+GAP_MS = 5000  # longer than any migration's, shorter than a restart
+
+
+def old_ctl(host, *words):
+    return json.loads(host.run(OLD_CTL, "--json", "--yes", *words, deadline_s=60).stdout)
+
+
+def same_vms(old, new):
+    """What the released version says of its VMs, this one says as well."""
+    return [{key: vm.get(key) for key in was} for was, vm in zip(old["vms"], new["vms"], strict=True)] == old["vms"]
+
+
+def inspect(host, node):
+    """What `clusterctl validate` asks a node through the cluster."""
+    command = f"echo '{{}}' | clusterctl _host inspect {node}"
+    return json.loads(host.run("sh", "-c", command, check=False, deadline_s=60).stdout)
+
+
+def move(t, one, target, ask):
+    since = time.time()
+    done = t.ctl("vm", "migrate", one.name, "--to", target, node=ask)["operation"]
+    check(done["kind"] == "live-migrate" and done["state"] == "done", done)
+    t.moved(one, since, target, gap_ms=GAP_MS)
+
+
+def from_release(t, tree, level):
+    """tree: the build of the release; level: its feature level."""
+    for host in t.lab.hosts:
+        older.install(host, tree, FILES)
+        older.put(host, tree, "clusterctl")
+        older.forget(host)
+    t.host("node1").run("rm", "-r", "/srv/vol1/.clusterd")  # it says that the volume belongs to the forgotten cluster
+    for host in t.lab.hosts:
+        host.service("clusterd", "start")
+    cluster.configure(t.lab)
+    t.wait_nodes("online")
+    t.wait_volume()
+    web1, web2 = vms = [t.add("web1", node="node1"), t.add("web2", node="node2")]
+    for one in vms:
+        one.wait_boots(1)
+    t.ctl("rule", "add", "apart", "web1", "web2")
+    check(old_ctl(t.host("node2"), "status")["vms"] == t.ctl("status", node="node2")["vms"], "both say the same")
+    t.note("three nodes of the released version, configured by today's clusterctl, with two VMs")
+
+    node3 = t.host("node3")
+    older.remove(node3, FILES)
+    node3.service("clusterd", "start")
+    t.wait_nodes("online")
+    t.note("node3 is upgraded")
+    move(t, web1, "node3", ask="node1")  # from the released version to this one, by its coordinator
+    old_ctl(node3, "vm", "set", "web1", "restart_limit=7")
+    check(t.ctl("vm", "show", "web1")["settings"]["restart_limit"] == "7", "old clusterctl, new daemon")
+
+    older.remove(t.host("node1"), FILES)
+    t.host("node1").service("clusterd", "start")
+    t.wait_nodes("online", ask="node3")
+    t.note("node1 is upgraded")
+    t.host("node2").service("clusterd", "restart")  # it is no coordinator then
+    t.wait_nodes("online", ask="node3")
+    check(t.leader("node3") != "node2", "today's version leads, a released one follows")
+    check("result" in inspect(node3, "node1"), "nodes of this version answer each other")
+    if level == 2:
+        check("too old for this request" in inspect(node3, "node2")["error"]["message"],
+              "one that cannot is named as such")
+    else:
+        check("result" in inspect(node3, "node2"), "the release answers this version")
+    move(t, web1, "node1", ask="node2")
+    old_ctl(t.host("node2"), "option", "set", "migrations_per_node=3")
+    t.same_everywhere([host.name for host in t.lab.hosts])
+
+    older.install(node3, tree, FILES)  # as long as one node is of the released version, others can go back to it
+    node3.service("clusterd", "start")
+    t.wait_nodes("online")
+    wait_until("it knows what happened", lambda: same_vms(t.status("node3"), t.status()), 10)
+    check(not node3.file("/var/lib/clusterd/aside").exists(), "what this version has stored the released one reads")
+    check(t.status()["cluster"]["feature_level"] == level, t.status()["cluster"])
+    t.note("node3 is back at the released version")
+
+    for name in ("node3", "node2"):
+        older.remove(t.host(name), FILES)
+        t.host(name).service("clusterd", "start")
+        t.wait_nodes("online", ask="node1")
+    wait_until("the level has risen", lambda: t.status()["cluster"]["feature_level"] == older.CURRENT_LEVEL, 10)
+    t.same_everywhere([host.name for host in t.lab.hosts])
+    wait_until("the volume has a nonce", lambda: t.ctl("volume", "show", "vol1")["nonce"] > 0, 30)
+    wait_until("volumes and fence devices are verified", lambda: t.status()["problems"] == [], 30)
+    t.note("all are upgraded")
+
+    for one in vms:
+        seen = one.evidence()
+        check(seen["lives"] == 1, f"{one.name} was never restarted: {seen}")
+        timed_check(seen["longest_gap_ms"] < GAP_MS, f"{one.name} has noticed nothing: {seen}")
+    check(all(host.bmc.power() == "on" for host in t.lab.hosts), "nothing was fenced")
