@@ -28,7 +28,7 @@
 static const struct volume_driver *const drivers[] = {&directory_driver, &device_driver, &network_driver,
                                                       &exclusive_driver};
 
-static struct volume v = {.join_locks = disk_keeper_join, .leave_locks = disk_keeper_leave};
+static struct volume v = {.join_locks = disk_keeper_add_volume, .leave_locks = disk_keeper_remove_volume};
 static const struct volume_driver *driver;
 static volume_operation *child_operation;
 
@@ -169,7 +169,7 @@ static int locked(volume_operation *operation, enum bounded_late late)
                         "%s of volume '%s' was skipped because the calling process (pid %ld) has exited",
                         ocf_action(), v.name, ocf_int("launcher"));
     }
-    program_hold(fd);
+    program_inherit_fd(fd);
     rc = run_in_child(operation, late);
     if (rc != OCF_SUCCESS && ocf_left_ms() <= 0) {
         say_unfinished(operation);

@@ -28,7 +28,7 @@
 
 #define NOT_STARTED 127 /* the shell's "command not found" status */
 
-static void say(const char *what, const char *path)
+static void print_errno(const char *what, const char *path)
 {
     const char *part[] = {what, " '", path, "': ", strerror(errno), "\n"};
 
@@ -39,7 +39,7 @@ static void say(const char *what, const char *path)
 
 /* Starts the agent so that it is killed when the keeper exits. The getppid() check covers a keeper that
  * exited before the prctl() call. */
-static pid_t start(const char *path, int input)
+static pid_t start_agent(const char *path, int input)
 {
     pid_t keeper = getpid(), pid = fork();
 
@@ -51,7 +51,7 @@ static pid_t start(const char *path, int input)
         (void)signal(SIGTERM, SIG_DFL);
         (void)signal(SIGPIPE, SIG_DFL);
         (void)execl(path, path, (char *)NULL);
-        say("cannot run", path);
+        print_errno("cannot run", path);
     }
     _exit(NOT_STARTED);
 }
@@ -83,19 +83,19 @@ static bool write_all(int fd, const char *data, size_t len)
     return true;
 }
 
-static pid_t start_anew(const char *path, const char *input, size_t len)
+static pid_t restart_agent(const char *path, const char *input, size_t len)
 {
     int file = memfd_create("fence-input", MFD_CLOEXEC);
 
     if (file < 0 || !write_all(file, input, len) || lseek(file, 0, SEEK_SET) < 0) {
-        say("cannot create the input file for", path);
+        print_errno("cannot create the input file for", path);
         return -1;
     }
-    return start(path, file);
+    return start_agent(path, file);
 }
 
 /* Waits for the agent and returns its exit status. If a signal killed the agent, raises the same signal. */
-static int end_as(pid_t agent)
+static int exit_like_agent(pid_t agent)
 {
     int status;
 
@@ -124,18 +124,18 @@ int main(int argc, char **argv)
     }
     (void)signal(SIGTERM, SIG_IGN); /* SIGTERM goes to the whole group; outlive the agent */
     (void)signal(SIGPIPE, SIG_IGN);
-    agent = start(argv[1], way[0]);
+    agent = start_agent(argv[1], way[0]);
     (void)close(way[0]);
     len = read_input(input);
     if (len < 0) {
         (void)kill(0, SIGKILL); /* kills the agent, its children and this process */
     }
     if (agent < 0 || waitpid(agent, NULL, WNOHANG) != 0) {
-        agent = start_anew(argv[1], input, (size_t)len);
+        agent = restart_agent(argv[1], input, (size_t)len);
     } else if (write_all(way[1], input, (size_t)len)) {
         (void)shutdown(way[1], SHUT_WR);
     } else {
         (void)kill(agent, SIGKILL); /* the agent exited or got partial input */
     }
-    return agent < 0 ? NOT_STARTED : end_as(agent);
+    return agent < 0 ? NOT_STARTED : exit_like_agent(agent);
 }

@@ -18,7 +18,7 @@
 
 #define WORD_BYTES 42 /* input bytes per encoded word (75 characters at most) */
 
-static char *said(const char *name)
+static char *getenv_or_empty(const char *name)
 {
     static char nothing[1];
     char *value = getenv(name);
@@ -89,7 +89,7 @@ static void put_header(FILE *f, const char *name, char *value, bool address)
     (void)fputc('\n', f);
 }
 
-static void put_fact(FILE *f, const char *label, const char *value)
+static void put_body_field(FILE *f, const char *label, const char *value)
 {
     if (value[0] != '\0') {
         (void)fprintf(f, "%-8s %s\n", label, value);
@@ -100,32 +100,33 @@ static void write_mail(FILE *f)
 {
     char subject[1024], to[512];
 
-    (void)snprintf(subject, sizeof subject, "[%s] %s", said("CLUSTERD_CLUSTER"), said("CLUSTERD_TEXT"));
-    (void)snprintf(to, sizeof to, "%s", said("CLUSTERD_RECIPIENT"));
+    (void)snprintf(subject, sizeof subject, "[%s] %s", getenv_or_empty("CLUSTERD_CLUSTER"),
+                   getenv_or_empty("CLUSTERD_TEXT"));
+    (void)snprintf(to, sizeof to, "%s", getenv_or_empty("CLUSTERD_RECIPIENT"));
     put_header(f, "To", to, true);
     put_header(f, "Subject", subject, false);
     (void)fputs("Auto-Submitted: auto-generated\nMIME-Version: 1.0\nContent-Type: text/plain; charset=utf-8\n"
                 "Content-Transfer-Encoding: 8bit\n\n",
                 f);
-    (void)fprintf(f, "%s\n\n", said("CLUSTERD_TEXT"));
-    put_fact(f, "Reason:", said("CLUSTERD_WHY"));
-    put_fact(f, "Time:", said("CLUSTERD_TIME"));
-    put_fact(f, "Node:", said("CLUSTERD_NODE"));
-    put_fact(f, "VM:", said("CLUSTERD_VM"));
-    put_fact(f, "Volume:", said("CLUSTERD_VOLUME"));
-    if (strcmp(said("CLUSTERD_MISSED"), "0") != 0) {
+    (void)fprintf(f, "%s\n\n", getenv_or_empty("CLUSTERD_TEXT"));
+    put_body_field(f, "Reason:", getenv_or_empty("CLUSTERD_WHY"));
+    put_body_field(f, "Time:", getenv_or_empty("CLUSTERD_TIME"));
+    put_body_field(f, "Node:", getenv_or_empty("CLUSTERD_NODE"));
+    put_body_field(f, "VM:", getenv_or_empty("CLUSTERD_VM"));
+    put_body_field(f, "Volume:", getenv_or_empty("CLUSTERD_VOLUME"));
+    if (strcmp(getenv_or_empty("CLUSTERD_MISSED"), "0") != 0) {
         (void)fprintf(f,
                       "\n%s earlier events were not reported because their alerts could not be sent. To list "
                       "them, run: clusterctl events\n",
-                      said("CLUSTERD_MISSED"));
+                      getenv_or_empty("CLUSTERD_MISSED"));
     }
     (void)fprintf(f,
                   "\nThis is event %s, sent by alert '%s'. For the current state of the cluster, run: "
                   "clusterctl status\n",
-                  said("CLUSTERD_INDEX"), said("CLUSTERD_ALERT"));
+                  getenv_or_empty("CLUSTERD_INDEX"), getenv_or_empty("CLUSTERD_ALERT"));
 }
 
-static int fail(const char *what, const char *which)
+static int fail_with_errno(const char *what, const char *which)
 {
     (void)fprintf(stderr, "%s '%s': %s\n", what, which, strerror(errno));
     return 1;
@@ -133,17 +134,17 @@ static int fail(const char *what, const char *which)
 
 /* Runs sendmail and returns its exit status. Its standard input is the mail, an unnamed temporary file,
  * which unlike a pipe can be written before the reader starts. */
-static int hand_over(char *program, FILE *mail)
+static int run_sendmail(char *program, FILE *mail)
 {
     char dots[] = "-i" /* ignore lines with a single dot */, options_end[] = "--";
-    char *const argv[] = {program, dots, options_end, said("CLUSTERD_RECIPIENT"), NULL};
+    char *const argv[] = {program, dots, options_end, getenv_or_empty("CLUSTERD_RECIPIENT"), NULL};
     extern char **environ;
     posix_spawn_file_actions_t files;
     int status = 0, rc;
     pid_t pid;
 
     if (fflush(mail) != 0 || fseek(mail, 0, SEEK_SET) != 0) {
-        return fail("cannot write the mail to a temporary file for", program);
+        return fail_with_errno("cannot write the mail to a temporary file for", program);
     }
     (void)posix_spawn_file_actions_init(&files);
     rc = posix_spawn_file_actions_adddup2(&files, fileno(mail), STDIN_FILENO);
@@ -151,11 +152,11 @@ static int hand_over(char *program, FILE *mail)
     (void)posix_spawn_file_actions_destroy(&files);
     if (rc != 0) {
         errno = rc;
-        return fail("cannot run", program);
+        return fail_with_errno("cannot run", program);
     }
     while (waitpid(pid, &status, 0) < 0) {
         if (errno != EINTR) {
-            return fail("cannot wait for", program);
+            return fail_with_errno("cannot wait for", program);
         }
     }
     return WIFEXITED(status) ? WEXITSTATUS(status) : 1; /* sendmail printed the reason */
@@ -163,7 +164,7 @@ static int hand_over(char *program, FILE *mail)
 
 int main(void)
 {
-    char *program = said("sendmail")[0] != '\0' ? said("sendmail") : find_sendmail();
+    char *program = getenv_or_empty("sendmail")[0] != '\0' ? getenv_or_empty("sendmail") : find_sendmail();
     FILE *mail;
     int rc;
 
@@ -175,10 +176,10 @@ int main(void)
     }
     mail = tmpfile();
     if (mail == NULL) {
-        return fail("cannot write the mail to a temporary file for", program);
+        return fail_with_errno("cannot write the mail to a temporary file for", program);
     }
     write_mail(mail);
-    rc = hand_over(program, mail);
+    rc = run_sendmail(program, mail);
     (void)fclose(mail);
     return rc;
 }

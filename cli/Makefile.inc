@@ -138,7 +138,7 @@ libcli_a_SOURCES = \
 	cli/validate/timing.c cli/validate/timing.h \
 	cli/validate/totem.c cli/validate/totem.h \
 	cli/validate/validate.c cli/validate/validate.h \
-	cli/validate/ways.c cli/validate/ways.h \
+	cli/validate/net_paths.c cli/validate/net_paths.h \
 	cli/view/lists.c cli/view/lists.h \
 	cli/view/metrics.c cli/view/metrics.h \
 	cli/view/plan_text.c cli/view/plan_text.h \

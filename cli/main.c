@@ -11,7 +11,7 @@
 
 #include "common/call.h"
 
-static int run(struct cli *c, char **word, unsigned n)
+static int run_command_line(struct cli *c, char **word, unsigned n)
 {
     const struct cli_handler *handler;
     struct line l = {0};
@@ -41,7 +41,7 @@ static int run(struct cli *c, char **word, unsigned n)
         return complete_line(c, l.v + 1, l.n - 1);
     }
     if (strcmp(l.v[0], "_host") == 0 && l.n == 2) {
-        return ask_serve(c, l.v[1]);
+        return ask_exec_host_program(c, l.v[1]);
     }
     if (strcmp(l.v[0], "_host") == 0 && l.n == 3) {
         return ask_node(c, l.v[1], l.v[2]);
@@ -72,7 +72,7 @@ int main(int argc, char **argv)
         c.json |= strcmp(argv[i], "--json") == 0;
         c.xml |= strcmp(argv[i], "--xml") == 0;
     }
-    rc = run(&c, argv + 1, (unsigned)argc - 1);
+    rc = run_command_line(&c, argv + 1, (unsigned)argc - 1);
 
     call_free(c.client);
     line_fini(&c);

@@ -11,7 +11,7 @@
 
 /* Derives the membership from the state. The journal does not record what the coordinator saw, so both
  * versions must make the same assumption. */
-static struct world world_of(const struct state *s)
+static struct world world_from_state(const struct state *s)
 {
     struct world w = {.self = s->coordinator, .level = s->level};
 
@@ -36,7 +36,7 @@ static void print_node(const struct state *s, const char *word, uint32_t id)
 static int print_decisions(struct state *s, struct err *err)
 {
     struct decisions d = {NULL, 0, 0};
-    struct world w = world_of(s);
+    struct world w = world_from_state(s);
     int rc = core_decide(s, &w, &d);
 
     for (unsigned i = 0; i < d.n; i++) {
@@ -80,7 +80,7 @@ static int read_entry(const struct state *s, const struct journal_entry *entry, 
 }
 
 /* The decisions of one round are consecutive entries, so the core decides only before the first of them. */
-static int replay(struct state *s, const struct journal_load *load, struct err *err)
+static int replay_entries(struct state *s, const struct journal_load *load, struct err *err)
 {
     bool line_open = false, after_decision = false;
     int rc = 0;
@@ -126,7 +126,7 @@ static int replay_loaded(const struct journal_load *load, struct err *err)
     if (s == NULL) {
         return err->rc != 0 ? err->rc : err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    rc = replay(s, load, err);
+    rc = replay_entries(s, load, err);
     if (rc == 0) {
         hash_hex(state_digest(s), digest);
         printf("state %s\n", digest);

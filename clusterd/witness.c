@@ -26,7 +26,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define TALK_FD   0
+#define SOCKET_FD 0
 #define MEMORY_FD 1
 #define BLOCK     4096
 #define SIZE_MOST (UINT64_C(1) << 30) /* maximum size of a witness file */
@@ -53,7 +53,7 @@ static int fail_errno(const struct disk *d, const char *what, struct err *err)
  * Locks the disk by binding an abstract socket address, which is held until the process exits, even if its
  * I/O hangs. A file lock on a shared volume would also exclude the other nodes.
  */
-static int take(const struct disk *d, const struct stat *st, struct err *err)
+static int lock_disk(const struct disk *d, const struct stat *st, struct err *err)
 {
     const struct timespec pause = {.tv_nsec = 10000000};
     struct sockaddr_un name = {.sun_family = AF_UNIX};
@@ -103,7 +103,7 @@ static const struct {
 };
 
 /* Returns true if the block is all zeros or begins with the witness's magic number. */
-static bool is_free(const uint8_t *block)
+static bool block_is_usable(const uint8_t *block)
 {
     static const uint8_t zeros[BLOCK];
 
@@ -134,7 +134,7 @@ static int check_contents(const struct disk *d, uint8_t *data, struct err *err)
         return fail_errno(d, "read", err);
     }
     for (size_t at = 0; at < WITNESS_PIECE; at += BLOCK) {
-        if (!is_free(data + at)) {
+        if (!block_is_usable(data + at)) {
             return refuse_foreign(d, data, err);
         }
     }
@@ -158,7 +158,7 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
     if (!S_ISBLK(st.st_mode)) {
         return err_set(err, RC_REFUSED, "'%s' is not a block device", d->path);
     }
-    if (take(d, &st, err) != 0) {
+    if (lock_disk(d, &st, err) != 0) {
         return err->rc;
     }
     d->fd = open(d->path, FLAGS | O_EXCL); /* fails if the device is mounted or otherwise in use */
@@ -182,7 +182,7 @@ static int open_device(struct disk *d, uint8_t *data, struct err *err)
 
 /* Opens the file's directory, and checks for the .clusterd directory that a volume's first start creates.
  * An empty mount point would give each host its own witness, and each of those would vote. */
-static int open_folder(const struct disk *d, struct err *err)
+static int open_volume_dir(const struct disk *d, struct err *err)
 {
     char path[PATH_MAX];
     struct stat st;
@@ -200,7 +200,7 @@ static int open_folder(const struct disk *d, struct err *err)
 
 /* Sizes a new file to the largest power of two that fits, so that two nodes creating it simultaneously
  * choose the same size. */
-static int make_room(struct disk *d, struct err *err)
+static int size_new_file(struct disk *d, struct err *err)
 {
     struct statvfs fs;
 
@@ -218,7 +218,7 @@ static int make_room(struct disk *d, struct err *err)
 
 static int open_file(struct disk *d, struct err *err)
 {
-    int dir = open_folder(d, err), flags = FLAGS | O_CREAT | O_NOFOLLOW;
+    int dir = open_volume_dir(d, err), flags = FLAGS | O_CREAT | O_NOFOLLOW;
     struct statfs fs;
     struct stat st;
 
@@ -245,18 +245,18 @@ static int open_file(struct disk *d, struct err *err)
     if (!S_ISREG(st.st_mode)) {
         return err_set(err, RC_REFUSED, "'%s' is not a regular file", d->path);
     }
-    if (take(d, &st, err) != 0 || fstat(d->fd, &d->file) < 0) {
+    if (lock_disk(d, &st, err) != 0 || fstat(d->fd, &d->file) < 0) {
         return err->rc ? err->rc : fail_errno(d, "get the status of", err);
     }
     d->size = (uint64_t)d->file.st_size / BLOCK * BLOCK;
-    return d->size == 0 ? make_room(d, err) : d->size < JOURNAL_WITNESS_MIN ? refuse_small(d, err) : 0;
+    return d->size == 0 ? size_new_file(d, err) : d->size < JOURNAL_WITNESS_MIN ? refuse_small(d, err) : 0;
 }
 
 /* ---- reads and writes ---- */
 
 /* Checks that the path still leads to the open file. If the file was deleted, replaced or hidden by a
  * mount, other nodes would use a different witness than this one. */
-static int check_place(const struct disk *d, struct err *err)
+static int check_same_file(const struct disk *d, struct err *err)
 {
     struct stat st;
 
@@ -271,9 +271,10 @@ static int check_place(const struct disk *d, struct err *err)
                : err_set(err, RC_IO, "the witness file '%s' was replaced while it was in use", d->path);
 }
 
-static int carry_out(const struct disk *d, const struct witness_ask *a, uint8_t *data, struct err *err)
+static int do_io_request(const struct disk *d, const struct witness_io_request *a, uint8_t *data,
+                         struct err *err)
 {
-    if (check_place(d, err) != 0) {
+    if (check_same_file(d, err) != 0) {
         return err->rc;
     }
     for (size_t at = 0; at < a->len;) {
@@ -295,10 +296,10 @@ int main(int argc, char **argv)
     struct disk d = {.path = argc == 4 ? argv[3] : "", .fd = -1};
     uint8_t *data = mmap(NULL, WITNESS_PIECE, PROT_READ | PROT_WRITE, MAP_SHARED, MEMORY_FD, 0);
     struct witness_reply r;
-    struct witness_ask a;
+    struct witness_io_request a;
     int rc;
 
-    if (argc != 4 || strcmp(argv[1], WITNESS_TALK) != 0 || d.path[0] != '/' || data == MAP_FAILED) {
+    if (argc != 4 || strcmp(argv[1], WITNESS_PROTOCOL) != 0 || d.path[0] != '/' || data == MAP_FAILED) {
         (void)fprintf(stderr, "witness: this is an internal helper of clusterd; do not run it directly\n");
         return 2;
     }
@@ -307,10 +308,10 @@ int main(int argc, char **argv)
         if (d.fd < 0) {
             rc = strcmp(argv[2], "device") == 0 ? open_device(&d, data, &r.err) : open_file(&d, &r.err);
         } else {
-            rc = carry_out(&d, &a, data, &r.err);
+            rc = do_io_request(&d, &a, data, &r.err);
         }
         r.size = d.size;
-    } while (send(TALK_FD, &r, sizeof r, MSG_NOSIGNAL) == sizeof r && rc == 0 &&
-             recv(TALK_FD, &a, sizeof a, 0) == sizeof a && a.len <= WITNESS_PIECE);
+    } while (send(SOCKET_FD, &r, sizeof r, MSG_NOSIGNAL) == sizeof r && rc == 0 &&
+             recv(SOCKET_FD, &a, sizeof a, 0) == sizeof a && a.len <= WITNESS_PIECE);
     return 0;
 }

@@ -15,25 +15,25 @@
 #include "common/rc.h"
 #include "common/units.h"
 
-#define SAID_MAX  4096
-#define NO_SUCH   127 /* the shell's "command not found" status */
-#define TIMED_OUT 124 /* the exit status of timeout(1) */
-#define ARGS_MAX  24
-#define FIRST_FD  3
-#define ASK_MS    500
+#define STDERR_MAX       4096
+#define EXIT_NOT_FOUND   127 /* the shell's "command not found" status */
+#define TIMED_OUT        124 /* the exit status of timeout(1) */
+#define ARGS_MAX         24
+#define FIRST_FD         3
+#define PROGRESS_POLL_MS 500
 
 static int held = -1;
 
-void program_hold(int fd)
+void program_inherit_fd(int fd)
 {
     held = fd;
 }
 
-static void become(const char *const *args, char *const *env, int out, int err)
+static void exec_child(const char *const *args, char *const *env, int out, int err)
 {
     int null = open("/dev/null", O_RDWR);
 
-    /* The descriptor from program_hold() replaces standard input, which the program does not read. */
+    /* The descriptor from program_inherit_fd() replaces standard input, which the program does not read. */
     if (dup2(held >= 0 ? held : null, STDIN_FILENO) < 0 || dup2(out >= 0 ? out : null, STDOUT_FILENO) < 0 ||
         dup2(err, STDERR_FILENO) < 0 || close_range(FIRST_FD, ~0U, 0) < 0) {
         _exit(1);
@@ -41,18 +41,18 @@ static void become(const char *const *args, char *const *env, int out, int err)
     (void)signal(SIGPIPE, SIG_DFL);
     (void)signal(SIGUSR1, SIG_IGN); /* until the program installs its handler */
     (void)execvpe(args[0], (char *const *)(uintptr_t)args, env);
-    _exit(NO_SUCH);
+    _exit(EXIT_NOT_FOUND);
 }
 
-/* Reads fd until end of file, and keeps the first SAID_MAX - 1 bytes without trailing newlines. */
-static void hear(int fd, char said[SAID_MAX])
+/* Reads fd until end of file, and keeps the first STDERR_MAX - 1 bytes without trailing newlines. */
+static void read_stderr(int fd, char said[STDERR_MAX])
 {
-    char chunk[SAID_MAX];
+    char chunk[STDERR_MAX];
     size_t len = 0;
     ssize_t n;
 
     while ((n = read(fd, chunk, sizeof chunk)) > 0 || (n < 0 && errno == EINTR)) {
-        size_t take = n < 0 ? 0 : (size_t)n < SAID_MAX - 1 - len ? (size_t)n : SAID_MAX - 1 - len;
+        size_t take = n < 0 ? 0 : (size_t)n < STDERR_MAX - 1 - len ? (size_t)n : STDERR_MAX - 1 - len;
 
         memcpy(said + len, chunk, take);
         len += take;
@@ -64,31 +64,31 @@ static void hear(int fd, char said[SAID_MAX])
 }
 
 /* Requests progress reports until the program closes fd, and keeps its latest output in said. */
-static void ask(int fd, pid_t pid, bool (*heard)(const char *said), char said[SAID_MAX])
+static void poll_progress(int fd, pid_t pid, bool (*heard)(const char *said), char said[STDERR_MAX])
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
     ssize_t n = 1;
 
     said[0] = '\0';
     while (n != 0) {
-        bool spoke = poll(&p, 1, ASK_MS) > 0;
+        bool spoke = poll(&p, 1, PROGRESS_POLL_MS) > 0;
 
-        n = spoke ? read(fd, said, SAID_MAX - 1) : -1;
+        n = spoke ? read(fd, said, STDERR_MAX - 1) : -1;
         if (n > 0) {
             said[n - (said[n - 1] == '\n')] = '\0';
         }
         (void)kill(pid, heard(n > 0 ? said : "") ? SIGUSR1 : SIGTERM);
         if (n > 0) {
-            (void)poll(NULL, 0, ASK_MS);
+            (void)poll(NULL, 0, PROGRESS_POLL_MS);
         }
     }
 }
 
 /* Runs the program and stores its wait status. out is its standard output, or -1 for /dev/null. The callback
- * is as in program_ask(), or NULL. said gets the start of its standard error or, with a callback, the end.
- * Returns RC_OK, or RC_FAILED if the program could not be started. */
-static int run_to_end(const char *const *args, char *const *env, int out, bool (*heard)(const char *said),
-                      char said[SAID_MAX], int *status, struct err *e)
+ * is as in program_run_with_progress(), or NULL. said gets the start of its standard error or, with a
+ * callback, the end. Returns RC_OK, or RC_FAILED if the program could not be started. */
+static int spawn_and_wait(const char *const *args, char *const *env, int out, bool (*heard)(const char *said),
+                          char said[STDERR_MAX], int *status, struct err *e)
 {
     int fds[2];
     pid_t pid;
@@ -98,7 +98,7 @@ static int run_to_end(const char *const *args, char *const *env, int out, bool (
     }
     pid = fork();
     if (pid == 0) {
-        become(args, env, out, fds[1]);
+        exec_child(args, env, out, fds[1]);
     }
     (void)close(fds[1]);
     if (pid < 0) {
@@ -106,9 +106,9 @@ static int run_to_end(const char *const *args, char *const *env, int out, bool (
         return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
     }
     if (heard != NULL) {
-        ask(fds[0], pid, heard, said);
+        poll_progress(fds[0], pid, heard, said);
     } else {
-        hear(fds[0], said);
+        read_stderr(fds[0], said);
     }
     (void)close(fds[0]);
     while (waitpid(pid, status, 0) < 0 && errno == EINTR) {
@@ -125,10 +125,10 @@ static const char *last_line(const char *said)
     return *last ? last : "no error message";
 }
 
-static int run(const char *const *args, int out, bool (*heard)(const char *said), struct err *e)
+static int run_and_check(const char *const *args, int out, bool (*heard)(const char *said), struct err *e)
 {
-    char said[SAID_MAX];
-    int status = 0, rc = run_to_end(args, environ, out, heard, said, &status, e);
+    char said[STDERR_MAX];
+    int status = 0, rc = spawn_and_wait(args, environ, out, heard, said, &status, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -136,7 +136,7 @@ static int run(const char *const *args, int out, bool (*heard)(const char *said)
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
         return RC_OK;
     }
-    if (WIFEXITED(status) && WEXITSTATUS(status) == NO_SUCH) {
+    if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_NOT_FOUND) {
         return err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", args[0]);
     }
     return err_set(e, RC_FAILED, "'%s' failed: %s", args[0], last_line(said));
@@ -144,10 +144,10 @@ static int run(const char *const *args, int out, bool (*heard)(const char *said)
 
 int program_status(const char *const *args, char *const *env, struct err *e)
 {
-    char said[SAID_MAX];
+    char said[STDERR_MAX];
     int status = 0;
 
-    if (run_to_end(args, env, -1, NULL, said, &status, e) != RC_OK) {
+    if (spawn_and_wait(args, env, -1, NULL, said, &status, e) != RC_OK) {
         return -1;
     }
     (void)err_set(e, RC_FAILED, "%s", last_line(said));
@@ -156,7 +156,7 @@ int program_status(const char *const *args, char *const *env, struct err *e)
 
 int program_run(const char *const *args, struct err *e)
 {
-    return run(args, -1, NULL, e);
+    return run_and_check(args, -1, NULL, e);
 }
 
 static void first_words(const char *const *args, char *out, size_t size)
@@ -171,7 +171,7 @@ static void first_words(const char *const *args, char *out, size_t size)
 
 int program_run_within(const char *const *args, int seconds, struct err *e)
 {
-    char limit[16], command[256], said[SAID_MAX];
+    char limit[16], command[256], said[STDERR_MAX];
     const char *bounded[ARGS_MAX + 1] = {"timeout", limit};
     int status = 0, rc, code;
 
@@ -179,12 +179,12 @@ int program_run_within(const char *const *args, int seconds, struct err *e)
     for (unsigned i = 0; i + 2 < ARGS_MAX && args[i] != NULL; i++) {
         bounded[i + 2] = args[i];
     }
-    rc = run_to_end(bounded, environ, -1, NULL, said, &status, e);
+    rc = spawn_and_wait(bounded, environ, -1, NULL, said, &status, e);
     code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
     if (rc != RC_OK || code == 0) {
         return rc;
     }
-    if (code == NO_SUCH) {
+    if (code == EXIT_NOT_FOUND) {
         return err_set(e, RC_NOT_FOUND, "program '%s' is not installed on this host", args[0]);
     }
     first_words(args, command, sizeof command);
@@ -195,27 +195,27 @@ int program_run_within(const char *const *args, int seconds, struct err *e)
     return err_set(e, RC_FAILED, "'%s' failed: %s", command, last_line(said));
 }
 
-int program_show(const char *const *args, struct err *e)
+int program_run_verbose(const char *const *args, struct err *e)
 {
-    return run(args, STDERR_FILENO, NULL, e);
+    return run_and_check(args, STDERR_FILENO, NULL, e);
 }
 
-int program_ask(const char *const *args, bool (*heard)(const char *said), struct err *e)
+int program_run_with_progress(const char *const *args, bool (*heard)(const char *said), struct err *e)
 {
-    return run(args, -1, heard, e);
+    return run_and_check(args, -1, heard, e);
 }
 
-int program_read(const char *const *args, struct buf *out, struct err *e)
+int program_capture_output(const char *const *args, struct buf *out, struct err *e)
 {
     AUTO_CLOSE int fd = memfd_create(args[0], MFD_CLOEXEC);
-    char chunk[SAID_MAX];
+    char chunk[STDERR_MAX];
     ssize_t n;
     int rc;
 
     if (fd < 0) {
         return err_set(e, RC_FAILED, "cannot start '%s': %s", args[0], strerror(errno));
     }
-    rc = run(args, fd, NULL, e);
+    rc = run_and_check(args, fd, NULL, e);
     for (off_t at = 0; rc == RC_OK && (n = pread(fd, chunk, sizeof chunk, at)) > 0; at += n) {
         buf_raw(out, chunk, (size_t)n);
     }

@@ -25,22 +25,22 @@ int program_status(const char *const *args, char *const *env, struct err *e);
 int program_run_within(const char *const *args, int seconds, struct err *e);
 
 /* Like program_run(), and appends the program's standard output to out, which must be initialised. */
-int program_read(const char *const *args, struct buf *out, struct err *e);
+int program_capture_output(const char *const *args, struct buf *out, struct err *e);
 
 /* Like program_run(), but redirects the program's standard output (its progress) to our standard error. */
-int program_show(const char *const *args, struct err *e);
+int program_run_verbose(const char *const *args, struct err *e);
 
 /*
  * Like program_run(), for a long-running QEMU tool. Sends SIGUSR1 twice a second to request a progress
  * report, and passes the report to the callback, or "" if none came. If the callback returns false, the
  * program is terminated.
  */
-int program_ask(const char *const *args, bool (*heard)(const char *said), struct err *e);
+int program_run_with_progress(const char *const *args, bool (*heard)(const char *said), struct err *e);
 
 /*
  * Makes all programs started from now on inherit fd (-1: none). A lock on fd then lasts until the program
  * exits, even if this process is killed first.
  */
-void program_hold(int fd);
+void program_inherit_fd(int fd);
 
 #endif

@@ -38,16 +38,18 @@ static int by_key(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static size_t count(const struct buf *records)
+static size_t record_count(const struct buf *records)
 {
     return records->len / sizeof(struct record);
 }
 
-static struct record *find(const struct buf *records, uint64_t key)
+static struct record *find_record(const struct buf *records, uint64_t key)
 {
     const struct record wanted = {.key = key};
 
-    return count(records) > 0 ? bsearch(&wanted, records->data, count(records), sizeof wanted, by_key) : NULL;
+    return record_count(records) > 0
+               ? bsearch(&wanted, records->data, record_count(records), sizeof wanted, by_key)
+               : NULL;
 }
 
 void backing_cache_open(struct backing_cache *c, const char *directory, const char *times)
@@ -69,7 +71,7 @@ void backing_cache_open(struct backing_cache *c, const char *directory, const ch
 
 bool backing_cache_get(const struct backing_cache *c, const char *image, uint64_t *chain)
 {
-    const struct record *r = find(&c->stored, key_of(c, image));
+    const struct record *r = find_record(&c->stored, key_of(c, image));
 
     if (r == NULL || r->index < c->since) {
         return false;
@@ -84,13 +86,13 @@ void backing_cache_put(struct backing_cache *c, const char *image, uint64_t chai
 }
 
 /* Agents that run at the same time may drop each other's records. Those images are then read again. */
-static void store(struct backing_cache *c)
+static void save_records(struct backing_cache *c)
 {
     const struct record *added = (const struct record *)(const void *)c->added.data;
     struct buf new = BUF_INIT;
 
-    for (size_t i = 0; i < count(&c->added); i++) {
-        struct record *old = find(&c->stored, added[i].key);
+    for (size_t i = 0; i < record_count(&c->added); i++) {
+        struct record *old = find_record(&c->stored, added[i].key);
 
         if (old != NULL) {
             *old = added[i];
@@ -102,8 +104,8 @@ static void store(struct backing_cache *c)
         buf_raw(&c->stored, new.data, new.len);
     }
     buf_fini(&new);
-    if (!c->stored.failed && count(&c->stored) > 0) {
-        qsort(c->stored.data, count(&c->stored), sizeof(struct record), by_key);
+    if (!c->stored.failed && record_count(&c->stored) > 0) {
+        qsort(c->stored.data, record_count(&c->stored), sizeof(struct record), by_key);
         (void)files_replace(c->file, c->stored.data, c->stored.len, 0600, NULL);
     }
 }
@@ -114,7 +116,7 @@ void backing_cache_close(struct backing_cache *c)
     AUTO_CLOSE int lock = changed ? lock_take(c->directory, NAME, 0, NULL) : -1;
 
     if (lock >= 0) {
-        store(c);
+        save_records(c);
     }
     buf_fini(&c->stored);
     buf_fini(&c->added);

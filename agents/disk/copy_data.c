@@ -16,11 +16,11 @@
 #include "base/ocf.h"
 #include "volume/volume.h"
 
-#define CHUNK     (8u << 20)
-#define CHUNK_MIN (64u << 10)
-#define BLOCK     (64u << 10) /* all-zero blocks of this size are not written */
-#define SAY_MS    500
-#define PAUSE_MS  50
+#define CHUNK       (8u << 20)
+#define CHUNK_MIN   (64u << 10)
+#define BLOCK       (64u << 10) /* all-zero blocks of this size are not written */
+#define PROGRESS_MS 500
+#define PAUSE_MS    50
 
 /* One file that is being copied. */
 struct copy {
@@ -42,12 +42,12 @@ uint64_t copy_data_size(const struct stat *st)
 
 /* ---- progress and rate limit ---- */
 
-static void say(struct copy_pace *p)
+static void report_progress(struct copy_pace *p)
 {
     long now = ocf_now_ms();
     uint64_t done = p->done < p->total ? p->done : p->total;
 
-    if (now - p->said_ms >= SAY_MS && p->total > 0) {
+    if (now - p->said_ms >= PROGRESS_MS && p->total > 0) {
         p->said_ms = now;
         ocf_say("progress: %.2f remaining=%llu total=%llu", (double)done / (double)p->total,
                 (unsigned long long)(p->total - done), (unsigned long long)p->total);
@@ -56,7 +56,7 @@ static void say(struct copy_pace *p)
 
 /* Sleeps until the rate limit allows the bytes copied so far. Allowance that went unused while the storage
  * was slow is dropped once it exceeds one second's worth. */
-static void keep_pace(struct copy_pace *p)
+static void throttle_copy(struct copy_pace *p)
 {
     for (;;) {
         long now = ocf_now_ms();
@@ -64,7 +64,7 @@ static void keep_pace(struct copy_pace *p)
         uint64_t may = p->limit / 1000 * (uint64_t)(now - p->began_ms) +
                        p->limit % 1000 * (uint64_t)(now - p->began_ms) / 1000;
 
-        say(p);
+        report_progress(p);
         if (p->limit == 0 || may >= copied || bounded_cancelled()) {
             if (p->limit != 0 && may > copied + p->limit) {
                 p->began_ms = now;
@@ -76,9 +76,9 @@ static void keep_pace(struct copy_pace *p)
     }
 }
 
-static int next_chunk(struct copy *c)
+static int throttle_and_check_abort(struct copy *c)
 {
-    keep_pace(c->pace);
+    throttle_copy(c->pace);
     if (c->pace->qemu > 0 && kill(c->pace->qemu, 0) < 0 && errno == ESRCH) {
         return err_set(c->e, RC_NOT_FOUND, "the VM stopped during the copy");
     }
@@ -88,7 +88,7 @@ static int next_chunk(struct copy *c)
 /* ---- writing ---- */
 
 /* Fails before the volume fills up, because a full volume pauses the VMs that write to it. */
-static int check_room(struct copy *c, uint64_t need)
+static int check_free_space(struct copy *c, uint64_t need)
 {
     struct statvfs fs;
     uint64_t room;
@@ -120,7 +120,7 @@ static int fail_write(struct copy *c)
 
 /* Drops a range of both files from the page cache. This host will not read it next, and another host may
  * write it. */
-static void forget(const struct copy *c, off_t at, off_t len)
+static void drop_cached_pages(const struct copy *c, off_t at, off_t len)
 {
     (void)posix_fadvise(c->from, at, len, POSIX_FADV_DONTNEED);
     (void)posix_fadvise(c->to, at, len, POSIX_FADV_DONTNEED);
@@ -139,7 +139,7 @@ static int write_behind(struct copy *c, off_t at, size_t len)
             errno != EINVAL && errno != ENOSYS) {
             return fail_write(c);
         }
-        forget(c, c->behind, (off_t)c->behind_len);
+        drop_cached_pages(c, c->behind, (off_t)c->behind_len);
     }
     c->behind = at;
     c->behind_len = len;
@@ -171,7 +171,7 @@ static int write_all(struct copy *c, const char *data, size_t len, off_t at)
 /* ---- reading ---- */
 
 /* Copies up to len bytes with pread() and pwrite(). Returns the number of bytes, or a negative error code. */
-static ssize_t copy_by_hand(struct copy *c, off_t at, size_t len)
+static ssize_t copy_through_buffer(struct copy *c, off_t at, size_t len)
 {
     ssize_t n = pread(c->from, c->block, len < CHUNK ? len : CHUNK, at);
 
@@ -191,7 +191,7 @@ static ssize_t copy_by_hand(struct copy *c, off_t at, size_t len)
 }
 
 /* Copies up to len bytes with copy_file_range(), which the kernel or file server handles within one file
- * system. Falls back to copy_by_hand(). */
+ * system. Falls back to copy_through_buffer(). */
 static ssize_t copy_some(struct copy *c, off_t at, size_t len)
 {
     loff_t in = at, out = at;
@@ -207,7 +207,7 @@ static ssize_t copy_some(struct copy *c, off_t at, size_t len)
         c->block = NULL;
         return err_set(c->e, RC_NO_MEMORY, "out of memory");
     }
-    return copy_by_hand(c, at, len);
+    return copy_through_buffer(c, at, len);
 }
 
 static size_t chunk_size(const struct copy_pace *p)
@@ -231,7 +231,7 @@ static int copy_extent(struct copy *c, off_t at, off_t end)
         at += n;
         c->pace->done += (uint64_t)n;
         c->pace->copied += (uint64_t)n;
-        rc = next_chunk(c);
+        rc = throttle_and_check_abort(c);
         if (rc != RC_OK) {
             return rc;
         }
@@ -278,15 +278,15 @@ int copy_data(struct copy_pace *p, int from, const char *from_name, int to, cons
         return err_set(e, RC_IO, "cannot access '%s': %s", from_name, strerror(errno));
     }
     if (ioctl(to, FICLONE, from) < 0) {
-        forget(&c, 0, 0); /* cached pages may be stale */
-        rc = check_room(&c, copy_data_size(&st));
+        drop_cached_pages(&c, 0, 0); /* cached pages may be stale */
+        rc = check_free_space(&c, copy_data_size(&st));
         rc = rc == RC_OK && ftruncate(to, st.st_size) < 0 ? fail_write(&c) : rc;
         rc = rc == RC_OK ? copy_extents(&c, st.st_size) : rc;
     }
     if (rc == RC_OK && fsync(to) < 0) {
         rc = fail_write(&c);
     }
-    forget(&c, 0, 0);
+    drop_cached_pages(&c, 0, 0);
     p->done = done + copy_data_size(&st);
     free(c.block);
     return rc;
@@ -355,7 +355,7 @@ static int write_run(struct copy *c, enum difference kind, const char *data, siz
         return RC_OK;
     }
     c->pace->copied += len;
-    rc = check_room(c, len);
+    rc = check_free_space(c, len);
     return rc == RC_OK ? write_all(c, data, len, (off_t)at) : rc;
 }
 
@@ -383,7 +383,7 @@ static int update_chunk(struct copy *c, uint64_t at, size_t len)
     return rc == RC_OK ? write_run(c, run, new + begin, len - begin, at + begin) : rc;
 }
 
-static struct copy copy_of(struct copy_pace *p, const struct copy_pair *f, struct err *e)
+static struct copy make_copy_context(struct copy_pace *p, const struct copy_pair *f, struct err *e)
 {
     return (struct copy){
         .pace = p, .from = f->from, .to = f->to, .from_name = f->from_name, .to_name = f->to_name, .e = e};
@@ -391,7 +391,7 @@ static struct copy copy_of(struct copy_pace *p, const struct copy_pair *f, struc
 
 int copy_changes(struct copy_pace *p, const struct copy_pair *f, uint64_t at, uint64_t end, struct err *e)
 {
-    struct copy c = copy_of(p, f, e);
+    struct copy c = make_copy_context(p, f, e);
     size_t chunk = chunk_size(p) / BLOCK * BLOCK;
     int rc = RC_OK;
 
@@ -405,12 +405,12 @@ int copy_changes(struct copy_pace *p, const struct copy_pair *f, uint64_t at, ui
             break;
         }
         rc = update_chunk(&c, at, end - at < chunk ? (size_t)(end - at) : chunk);
-        rc = rc == RC_OK ? next_chunk(&c) : rc;
+        rc = rc == RC_OK ? throttle_and_check_abort(&c) : rc;
     }
     return rc;
 }
 
-static int resize(struct copy *c, uint64_t *size)
+static int match_source_size(struct copy *c, uint64_t *size)
 {
     struct stat st;
 
@@ -423,18 +423,18 @@ static int resize(struct copy *c, uint64_t *size)
 
 int copy_finish(const struct copy_pair *f, struct err *e)
 {
-    struct copy c = copy_of(NULL, f, e);
+    struct copy c = make_copy_context(NULL, f, e);
     uint64_t size;
-    int rc = resize(&c, &size);
+    int rc = match_source_size(&c, &size);
 
     return rc == RC_OK && fsync(f->to) < 0 ? fail_write(&c) : rc;
 }
 
 int copy_all_changes(struct copy_pace *p, const struct copy_pair *f, struct err *e)
 {
-    struct copy c = copy_of(p, f, e);
+    struct copy c = make_copy_context(p, f, e);
     uint64_t size = 0;
-    int rc = resize(&c, &size);
+    int rc = match_source_size(&c, &size);
 
     copy_bypass_cache(f->from);
     copy_bypass_cache(f->to);

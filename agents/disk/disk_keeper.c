@@ -26,13 +26,13 @@
 #define KEEPERS     "/run/clusterd/disks"  /* UUID.lock: held by the VM's keeper */
 #define VOLUMES_MAX 64
 
-#define ANSWER_MS 6000 /* the longest that a hung volume delays a start */
-#define WAIT_MS   1500 /* wait for the keeper of a QEMU that just exited */
-#define COMES_MS  10000
-#define LOOK_MS   100
-#define END_MS    500 /* a keeper blocked on a hung volume cannot exit */
+#define ANSWER_MS     6000 /* the longest that a hung volume delays a start */
+#define WAIT_MS       1500 /* wait for the keeper of a QEMU that just exited */
+#define QEMU_START_MS 10000
+#define QEMU_POLL_MS  100
+#define END_MS        500 /* a keeper blocked on a hung volume cannot exit */
 
-#define NAME_ALL 33 /* buffer size for hash_hex() */
+#define DISK_SET_HASH_SIZE 33 /* buffer size for hash_hex() */
 
 /* The stamp files on which this process holds locks, one per volume. */
 static struct {
@@ -44,7 +44,8 @@ static unsigned volumes;
 /* ---- the keeper ---- */
 
 /* Retries a busy lock until the deadline, because a keeper releases its locks shortly after its VM stops. */
-static int take(const struct disk_locks *l, const char *stamp, const char *off, long until, struct err *e)
+static int take_locks_with_retry(const struct disk_locks *l, const char *stamp, const char *off, long until,
+                                 struct err *e)
 {
     int fd;
 
@@ -55,7 +56,7 @@ static int take(const struct disk_locks *l, const char *stamp, const char *off, 
 }
 
 /* Takes the locks on every usable volume, so that two hosts detect a conflict if they share any volume. */
-static int take_all(const struct disk_locks *l, const char *off, struct err *e)
+static int lock_on_all_volumes(const struct disk_locks *l, const char *off, struct err *e)
 {
     long until = ocf_now_ms() + WAIT_MS;
     DIR *d = opendir(STAMPS);
@@ -66,7 +67,8 @@ static int take_all(const struct disk_locks *l, const char *off, struct err *e)
         char *link = held[volumes].link, stamp[PATH_MAX] = "";
 
         (void)snprintf(link, PATH_MAX, STAMPS "/%s", entry->d_name);
-        fd = readlink(link, stamp, sizeof stamp - 1) > 0 ? take(l, stamp, off, until, e) : RC_NOT_FOUND;
+        fd = readlink(link, stamp, sizeof stamp - 1) > 0 ? take_locks_with_retry(l, stamp, off, until, e)
+                                                         : RC_NOT_FOUND;
         if (fd >= 0) {
             held[volumes++].fd = fd;
         }
@@ -79,7 +81,7 @@ static int take_all(const struct disk_locks *l, const char *off, struct err *e)
 
 /* Releases the locks on volumes that this host is leaving, because an open file prevents unmounting.
  * Returns false if no locks remain. */
-static bool let_go(void)
+static bool release_removed_volumes(void)
 {
     bool holds = false;
 
@@ -95,7 +97,7 @@ static bool let_go(void)
 
 /* Waits until the VM has no QEMU process. If QEMU has not started yet, waits for it up to the deadline
  * `until`. */
-static void keep(const char *uuid, int hangup, long until)
+static void wait_for_qemu_exit(const char *uuid, int hangup, long until)
 {
     struct signalfd_siginfo info;
     int pid;
@@ -104,8 +106,8 @@ static void keep(const char *uuid, int hangup, long until)
         struct pollfd p[] = {{hangup, POLLIN, 0}, {pid > 0 ? bounded_pidfd(pid) : -1, POLLIN, 0}};
 
         until = pid > 0 ? 0 : until;
-        (void)poll(p, 2, p[1].fd >= 0 ? -1 : LOOK_MS);
-        if (p[0].revents != 0 && read(hangup, &info, sizeof info) > 0 && !let_go()) {
+        (void)poll(p, 2, p[1].fd >= 0 ? -1 : QEMU_POLL_MS);
+        if (p[0].revents != 0 && read(hangup, &info, sizeof info) > 0 && !release_removed_volumes()) {
             return;
         }
         if (p[1].fd >= 0) {
@@ -116,7 +118,7 @@ static void keep(const char *uuid, int hangup, long until)
 }
 
 /* Returns a hash that identifies this set of disks. The keeper records the hash in its lock file. */
-static const char *name_all(const struct disk_locks *l, char out[NAME_ALL])
+static const char *hash_disk_set(const struct disk_locks *l, char out[DISK_SET_HASH_SIZE])
 {
     struct hash sum = {0, 0};
 
@@ -130,11 +132,11 @@ static const char *name_all(const struct disk_locks *l, char out[NAME_ALL])
 /* The keeper's main function. Writes an error message to `answer` if the disks are in use, and otherwise
  * just closes `answer`. */
 static void __attribute__((noreturn))
-be_keeper(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off, int answer)
+keeper_main(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off, int answer)
 {
     struct err e = ERR_INIT;
-    long until = use == DISK_RUNS ? 0 : ocf_now_ms() + COMES_MS; /* set before I/O that may hang */
-    char all[NAME_ALL];
+    long until = use == DISK_RUNS ? 0 : ocf_now_ms() + QEMU_START_MS; /* set before I/O that may hang */
+    char all[DISK_SET_HASH_SIZE];
     sigset_t hup;
     int hangup, own;
 
@@ -151,8 +153,8 @@ be_keeper(const char *uuid, const struct disk_locks *l, enum disk_use use, const
     if (own < 0 || hangup < 0) {
         _exit(0); /* another keeper started first */
     }
-    lock_note(own, name_all(l, all));
-    if (take_all(l, use == DISK_STARTS ? off : NULL, &e) == RC_BUSY) {
+    lock_note(own, hash_disk_set(l, all));
+    if (lock_on_all_volumes(l, use == DISK_STARTS ? off : NULL, &e) == RC_BUSY) {
         (void)!write(0, e.msg, strlen(e.msg));
         _exit(0);
     }
@@ -160,22 +162,22 @@ be_keeper(const char *uuid, const struct disk_locks *l, enum disk_use use, const
     if (volumes == 0) {
         _exit(0); /* no usable volume; a later call may succeed */
     }
-    keep(uuid, hangup, until);
+    wait_for_qemu_exit(uuid, hangup, until);
     _exit(0);
 }
 
 /* ---- starting and stopping a keeper ---- */
 
 /* Forks twice, so that the keeper becomes a child of init. */
-static void leave(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off,
-                  int answer)
+static void spawn_keeper(const char *uuid, const struct disk_locks *l, enum disk_use use, const char *off,
+                         int answer)
 {
     pid_t pid = fork();
 
     if (pid == 0) {
         (void)setsid();
         if (fork() == 0) {
-            be_keeper(uuid, l, use, off, answer);
+            keeper_main(uuid, l, use, off, answer);
         }
         _exit(0);
     }
@@ -185,7 +187,7 @@ static void leave(const char *uuid, const struct disk_locks *l, enum disk_use us
 
 /* Waits for the keeper's answer. A timeout also returns RC_OK, because a hung volume must not block the
  * VM. */
-static int hear(int fd, struct err *e)
+static int read_keeper_answer(int fd, struct err *e)
 {
     long until = ocf_now_ms() + ANSWER_MS;
     struct pollfd p = {fd, POLLIN, 0};
@@ -205,7 +207,7 @@ static int hear(int fd, struct err *e)
 }
 
 /* Sends the signal to the VM's keeper, if one is running. */
-static void tell(const char *uuid, int sig)
+static void signal_keeper(const char *uuid, int sig)
 {
     char note[128];
     time_t since;
@@ -218,23 +220,23 @@ static void tell(const char *uuid, int sig)
     }
 }
 
-void disk_keeper_end(const char *uuid)
+void disk_keeper_stop(const char *uuid)
 {
     long until = ocf_now_ms() + END_MS;
 
-    tell(uuid, SIGTERM);
+    signal_keeper(uuid, SIGTERM);
     while (lock_held(KEEPERS, uuid) == 1 && ocf_now_ms() < until) {
         ocf_sleep_ms(5);
     }
 }
 
 /* Returns true if the running keeper was started for a different set of disks. */
-static bool has_others(const char *uuid, const struct disk_locks *l)
+static bool keeper_is_outdated(const char *uuid, const struct disk_locks *l)
 {
-    char note[128], all[NAME_ALL];
+    char note[128], all[DISK_SET_HASH_SIZE];
     time_t since;
 
-    return lock_last(KEEPERS, uuid, note, sizeof note, &since) && strstr(note, name_all(l, all)) == NULL;
+    return lock_last(KEEPERS, uuid, note, sizeof note, &since) && strstr(note, hash_disk_set(l, all)) == NULL;
 }
 
 int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off, struct err *e)
@@ -247,16 +249,16 @@ int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off
         return RC_OK;
     }
     disk_locks_of(d, &l);
-    if (has_keeper && !has_others(d->uuid, &l)) {
+    if (has_keeper && !keeper_is_outdated(d->uuid, &l)) {
         return RC_OK;
     }
-    disk_keeper_end(d->uuid);
+    disk_keeper_stop(d->uuid);
     if (l.n == 0 || pipe2(way, O_CLOEXEC) < 0) {
         return RC_OK;
     }
-    leave(d->uuid, &l, use, off, way[1]);
+    spawn_keeper(d->uuid, &l, use, off, way[1]);
     (void)close(way[1]);
-    rc = hear(way[0], e);
+    rc = read_keeper_answer(way[0], e);
     (void)close(way[0]);
     return rc;
 }
@@ -268,7 +270,7 @@ int disk_keeper_probe(const char *disk, struct err *e)
     int rc;
 
     disk_locks_of(&(struct domain){.disks = &k, .n_disks = 1}, &l);
-    rc = take_all(&l, ocf_get("nodes_off"), e);
+    rc = lock_on_all_volumes(&l, ocf_get("nodes_off"), e);
     while (volumes > 0) {
         (void)close(held[--volumes].fd);
     }
@@ -277,7 +279,7 @@ int disk_keeper_probe(const char *disk, struct err *e)
 
 /* ---- volumes ---- */
 
-void disk_keeper_join(const char *volume, const char *stamp)
+void disk_keeper_add_volume(const char *volume, const char *stamp)
 {
     char link[PATH_MAX], old[PATH_MAX] = "";
 
@@ -293,7 +295,7 @@ void disk_keeper_join(const char *volume, const char *stamp)
     }
 }
 
-void disk_keeper_leave(const char *volume)
+void disk_keeper_remove_volume(const char *volume)
 {
     char link[PATH_MAX];
     struct dirent *entry;
@@ -304,7 +306,7 @@ void disk_keeper_leave(const char *volume)
     while (d != NULL && (entry = readdir(d)) != NULL) {
         entry->d_name[strcspn(entry->d_name, ".")] = '\0';
         if (entry->d_name[0] != '\0') {
-            tell(entry->d_name, SIGHUP);
+            signal_keeper(entry->d_name, SIGHUP);
         }
     }
     if (d != NULL) {

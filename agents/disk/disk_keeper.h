@@ -26,11 +26,11 @@ int disk_keeper_start(const struct domain *d, enum disk_use use, const char *off
 /* Returns RC_BUSY, with the holder in e, if a VM on any host has locked the disk. Keeps no lock. */
 int disk_keeper_probe(const char *disk, struct err *e);
 /* Terminates the VM's keeper. Call this when the VM does not run on this host. */
-void disk_keeper_end(const char *uuid);
+void disk_keeper_stop(const char *uuid);
 
-/* disk_keeper_join() lets this host's keepers take locks on the volume's stamp file. disk_keeper_leave()
- * makes them release those locks, so that the volume can be unmounted. */
-void disk_keeper_join(const char *volume, const char *stamp);
-void disk_keeper_leave(const char *volume);
+/* disk_keeper_add_volume() lets this host's keepers take locks on the volume's stamp file.
+ * disk_keeper_remove_volume() makes them release those locks, so that the volume can be unmounted. */
+void disk_keeper_add_volume(const char *volume, const char *stamp);
+void disk_keeper_remove_volume(const char *volume);
 
 #endif

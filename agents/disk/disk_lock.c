@@ -36,16 +36,16 @@ void disk_locks_add(struct disk_locks *l, const char *id, const char *path)
 
 /* Builds the ID of a network disk from its address, which is the same in every definition. For Ceph
  * without a host, appends the ID of the configured cluster. Returns false if path is not a network disk. */
-static bool is_served(const char *path, char id[DISK_ID_SIZE])
+static bool get_network_disk_id(const char *path, char id[DISK_ID_SIZE])
 {
     char cluster[DISK_ID_SIZE - NET_DISK_SIZE] = "";
     struct net_disk d;
 
-    if (!net_disk_read(path, &d)) {
+    if (!net_disk_parse(path, &d)) {
         return false;
     }
     if (d.host[0] == '\0') {
-        (void)ceph_cluster(CEPH_CONF, cluster, sizeof cluster);
+        (void)ceph_cluster_id(CEPH_CONF, cluster, sizeof cluster);
     }
     (void)snprintf(id, DISK_ID_SIZE, "%s%s", path, cluster);
     return true;
@@ -53,16 +53,16 @@ static bool is_served(const char *path, char id[DISK_ID_SIZE])
 
 /* Finds an ID for the disk that is the same on every host, or returns false. LVM identifies inactive
  * logical volumes too. */
-static bool is_known(const char *path, char id[DISK_ID_SIZE])
+static bool get_shared_disk_id(const char *path, char id[DISK_ID_SIZE])
 {
     struct stat st;
     int rc;
 
     if (strncmp(path, "/dev/", 5) != 0) {
-        return is_served(path, id);
+        return get_network_disk_id(path, id);
     }
     if (stat(path, &st) == 0 && S_ISBLK(st.st_mode)) {
-        if (drbd_disk(st.st_rdev, id, &rc, NULL)) {
+        if (drbd_check_disk(st.st_rdev, id, &rc, NULL)) {
             return id[0] != '\0'; /* even if outdated: the VM may use the peer's data */
         }
         if (disk_id("/sys", st.st_rdev, id)) {
@@ -80,7 +80,7 @@ void disk_locks_of(const struct domain *d, struct disk_locks *out)
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
 
-        if (k->writable && out->n < DISK_LOCKS_MAX && is_known(k->source, id)) {
+        if (k->writable && out->n < DISK_LOCKS_MAX && get_shared_disk_id(k->source, id)) {
             disk_locks_add(out, id, k->source);
             out->disk[out->n - 1].shared = k->shareable;
         }
@@ -89,19 +89,19 @@ void disk_locks_of(const struct domain *d, struct disk_locks *out)
 
 /* ---- taking locks ---- */
 
-static int byte(int fd, int cmd, const struct disk_lock *disk, struct flock *l)
+static int fcntl_lock_byte(int fd, int cmd, const struct disk_lock *disk, struct flock *l)
 {
     *l = (struct flock){
         .l_type = disk->shared ? F_RDLCK : F_WRLCK, .l_whence = SEEK_SET, .l_start = disk->at, .l_len = 1};
     return fcntl(fd, cmd, l);
 }
 
-static int take_own(const struct disk_locks *l, int fd, struct err *e)
+static int lock_own_stamp(const struct disk_locks *l, int fd, struct err *e)
 {
     struct flock f;
 
     for (unsigned i = 0; i < l->n; i++) {
-        if (byte(fd, F_OFD_SETLK, &l->disk[i], &f) < 0) {
+        if (fcntl_lock_byte(fd, F_OFD_SETLK, &l->disk[i], &f) < 0) {
             return errno == EAGAIN || errno == EACCES
                        ? err_set(e, RC_BUSY, "disk '%s' is in use by another VM on this host",
                                  l->disk[i].path)
@@ -112,14 +112,14 @@ static int take_own(const struct disk_locks *l, int fd, struct err *e)
 }
 
 /* Returns RC_BUSY if the node that owns this stamp file has locked one of the disks. */
-static int look_at(const struct disk_locks *l, int folder, const char *stamp, struct err *e)
+static int check_node_locks(const struct disk_locks *l, int folder, const char *stamp, struct err *e)
 {
     AUTO_CLOSE int fd = openat(folder, stamp, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     int rc = RC_OK;
     struct flock f;
 
     for (unsigned i = 0; fd >= 0 && i < l->n && rc == RC_OK; i++) {
-        if (byte(fd, F_OFD_GETLK, &l->disk[i], &f) == 0 && f.l_type != F_UNLCK) {
+        if (fcntl_lock_byte(fd, F_OFD_GETLK, &l->disk[i], &f) == 0 && f.l_type != F_UNLCK) {
             rc = err_set(e, RC_BUSY, "disk '%s' is in use on node '%.*s'", l->disk[i].path,
                          (int)(strlen(stamp) - strlen(STAMP)), stamp);
         }
@@ -128,7 +128,7 @@ static int look_at(const struct disk_locks *l, int folder, const char *stamp, st
 }
 
 /* Returns true if the stamp file's node is in the list; for example, "node1.stamp" is in "node3 node1". */
-static bool is_among(const char *stamp, const char *names)
+static bool stamp_node_is_listed(const char *stamp, const char *names)
 {
     size_t len = strlen(stamp) - strlen(STAMP);
 
@@ -148,7 +148,7 @@ static bool is_stamp(const char *name)
     return len > strlen(STAMP) && strcmp(name + len - strlen(STAMP), STAMP) == 0;
 }
 
-static int look_at_others(const struct disk_locks *l, const char *own, const char *off, struct err *e)
+static int check_other_nodes(const struct disk_locks *l, const char *own, const char *off, struct err *e)
 {
     const char *name = strrchr(own, '/') + 1;
     char folder[PATH_MAX];
@@ -162,8 +162,9 @@ static int look_at_others(const struct disk_locks *l, const char *own, const cha
         return err_set(e, RC_IO, "cannot read '%s': %s", folder, strerror(errno));
     }
     while (rc == RC_OK && (entry = readdir(d)) != NULL) {
-        if (is_stamp(entry->d_name) && strcmp(entry->d_name, name) != 0 && !is_among(entry->d_name, off)) {
-            rc = look_at(l, dirfd(d), entry->d_name, e);
+        if (is_stamp(entry->d_name) && strcmp(entry->d_name, name) != 0 &&
+            !stamp_node_is_listed(entry->d_name, off)) {
+            rc = check_node_locks(l, dirfd(d), entry->d_name, e);
         }
     }
     (void)closedir(d);
@@ -177,9 +178,9 @@ int disk_locks_take(const struct disk_locks *l, const char *stamp, const char *o
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", stamp, strerror(errno));
     }
-    rc = take_own(l, fd, e);
+    rc = lock_own_stamp(l, fd, e);
     if (rc == RC_OK && off != NULL) {
-        rc = look_at_others(l, stamp, off, e);
+        rc = check_other_nodes(l, stamp, off, e);
     }
     if (rc != RC_OK) {
         (void)close(fd);

@@ -36,7 +36,7 @@ static ssize_t read_start(const char *path, int flags, uint8_t *out, size_t size
     return n;
 }
 
-static uint64_t be(const uint8_t *p, unsigned bytes)
+static uint64_t read_big_endian(const uint8_t *p, unsigned bytes)
 {
     uint64_t v = 0;
 
@@ -47,7 +47,7 @@ static uint64_t be(const uint8_t *p, unsigned bytes)
 }
 
 /* Extracts the absolute file name from a QEMU "json:{…}" specification, or "". */
-static void from_json(const char *text, char *out, size_t size)
+static void filename_from_json(const char *text, char *out, size_t size)
 {
     const char *at = strstr(text, "\"filename\"");
 
@@ -59,13 +59,13 @@ static void from_json(const char *text, char *out, size_t size)
 }
 
 /* Converts a file name from an image's header to a path, or to "" if the name is not a local file. */
-static void resolve(const char *image, const char *name, char out[PATH_MAX])
+static void resolve_backing_path(const char *image, const char *name, char out[PATH_MAX])
 {
     const char *colon = strchr(name, ':'), *slash = strchr(name, '/');
 
     *out = '\0';
     if (strncmp(name, "json:", 5) == 0) {
-        from_json(name, out, PATH_MAX);
+        filename_from_json(name, out, PATH_MAX);
         return;
     }
     if (strncmp(name, "file:", 5) == 0) {
@@ -83,10 +83,10 @@ static void resolve(const char *image, const char *name, char out[PATH_MAX])
 }
 
 static void read_extensions(const char *path, const uint8_t *h, size_t len, size_t at,
-                            struct image_below *out)
+                            struct image_backing *out)
 {
     while (at + 8 <= len) {
-        uint32_t kind = (uint32_t)be(h + at, 4), size = (uint32_t)be(h + at + 4, 4);
+        uint32_t kind = (uint32_t)read_big_endian(h + at, 4), size = (uint32_t)read_big_endian(h + at + 4, 4);
         char text[NAME_LEN_MAX + 1];
 
         at += 8;
@@ -98,24 +98,24 @@ static void read_extensions(const char *path, const uint8_t *h, size_t len, size
         if (kind == EXT_FORMAT) {
             (void)snprintf(out->format, sizeof out->format, "%.31s", text);
         } else if (kind == EXT_DATA_FILE) {
-            resolve(path, text, out->data);
+            resolve_backing_path(path, text, out->data);
         }
         at += (size + 7) & ~(size_t)7;
     }
 }
 
-static void read_header(const char *path, const uint8_t *h, size_t len, struct image_below *out)
+static void read_header(const char *path, const uint8_t *h, size_t len, struct image_backing *out)
 {
-    uint64_t at = be(h + 8, 8);
-    uint32_t size = (uint32_t)be(h + 16, 4), version = (uint32_t)be(h + 4, 4),
-             header = version >= 3 ? (uint32_t)be(h + 100, 4) : V2_HEADER_SIZE;
+    uint64_t at = read_big_endian(h + 8, 8);
+    uint32_t size = (uint32_t)read_big_endian(h + 16, 4), version = (uint32_t)read_big_endian(h + 4, 4),
+             header = version >= 3 ? (uint32_t)read_big_endian(h + 100, 4) : V2_HEADER_SIZE;
     char name[NAME_LEN_MAX + 1];
 
     out->whole = at == 0;
     read_extensions(path, h, len, header, out);
     if (at != 0 && size <= NAME_LEN_MAX && at <= len && size <= len - at) {
         (void)snprintf(name, sizeof name, "%.*s", (int)size, (const char *)h + at);
-        resolve(path, name, out->backing);
+        resolve_backing_path(path, name, out->backing);
         out->by_path = strncmp(name, "json:", 5) != 0;
     }
 }
@@ -124,7 +124,8 @@ static void read_header(const char *path, const uint8_t *h, size_t len, struct i
 
 /* Builds the header's new backing file name: `below` replaces `was` inside a "json:{…}" name, or else the
  * whole name. Returns its length. */
-static int new_word(const char *word, const char *was, const char *below, char out[NAME_LEN_MAX + 1])
+static int build_backing_name(const char *word, const char *was, const char *below,
+                              char out[NAME_LEN_MAX + 1])
 {
     const char *at = strncmp(word, "json:", 5) == 0 ? strstr(word, was) : NULL;
     int before = at != NULL ? (int)(at - word) : 0;
@@ -135,16 +136,16 @@ static int new_word(const char *word, const char *was, const char *below, char o
 
 /* Overwrites the backing file name in place. The qcow2 format stores nothing else between the header
  * extensions and the end of the first cluster. */
-static int write_word(int fd, const char *path, const uint8_t *h, const char *was, const char *below,
-                      struct err *e)
+static int write_backing_name(int fd, const char *path, const uint8_t *h, const char *was, const char *below,
+                              struct err *e)
 {
-    uint64_t at = be(h + 8, 8);
-    uint32_t bits = (uint32_t)be(h + 20, 4), size = (uint32_t)be(h + 16, 4);
+    uint64_t at = read_big_endian(h + 8, 8);
+    uint32_t bits = (uint32_t)read_big_endian(h + 20, 4), size = (uint32_t)read_big_endian(h + 16, 4);
     char word[NAME_LEN_MAX + 1], new[NAME_LEN_MAX + 1];
     int len;
 
     (void)snprintf(word, sizeof word, "%.*s", (int)size, (const char *)h + at);
-    len = new_word(word, was, below, new);
+    len = build_backing_name(word, was, below, new);
     if (len > NAME_LEN_MAX || bits > 31 || at + (uint64_t)len > UINT64_C(1) << bits) {
         return err_set(e, RC_REFUSED, "the qcow2 header of '%s' is too small for the backing file name '%s'",
                        path, below);
@@ -156,12 +157,12 @@ static int write_word(int fd, const char *path, const uint8_t *h, const char *wa
                : err_set(e, RC_IO, "cannot write the header of '%s': %s", path, strerror(errno));
 }
 
-int image_put_below(const char *path, const char *below, struct err *e)
+int image_set_backing_file(const char *path, const char *below, struct err *e)
 {
-    struct image_below now;
+    struct image_backing now;
     uint8_t h[HEADER_MAX + 1] = {0};
     AUTO_CLOSE int fd = -1;
-    int rc = image_read(path, "qcow2", &now);
+    int rc = image_read_backing(path, "qcow2", &now);
 
     if (rc != RC_OK || now.backing[0] == '\0' || strcmp(now.backing, below) == 0) {
         return rc == RC_OK ? RC_OK : err_set(e, rc, "cannot read '%s': %s", path, strerror(errno));
@@ -170,12 +171,12 @@ int image_put_below(const char *path, const char *below, struct err *e)
     if (fd < 0 || pread(fd, h, HEADER_MAX, 0) < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
-    rc = write_word(fd, path, h, now.backing, below, e);
+    rc = write_backing_name(fd, path, h, now.backing, below, e);
     (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* see read_start() */
     return rc;
 }
 
-int image_read(const char *path, const char *format, struct image_below *out)
+int image_read_backing(const char *path, const char *format, struct image_backing *out)
 {
     uint8_t h[HEADER_MAX + 1];
     ssize_t n;
@@ -200,7 +201,7 @@ int image_virtual_size(const char *source, const char *format, uint64_t *bytes, 
                                 "-f",       format, source,          NULL};
     static const char key[] = "\"virtual-size\": ", top_level[] = "\n    \"virtual-size\": ";
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
-    int rc = program_read(args, &out, e);
+    int rc = program_capture_output(args, &out, e);
     const char *at;
 
     buf_u8(&out, 0);
@@ -229,19 +230,20 @@ static void parse_options(const uint8_t *h, struct qcow2 *out)
 {
     uint64_t incompatible;
 
-    out->version = (unsigned)be(h + 4, 4);
-    out->cluster_bits = (unsigned)be(h + 20, 4);
-    out->size = be(h + 24, 8);
-    out->encrypted = be(h + 32, 4) != 0;
-    out->snapshots = (unsigned)be(h + 60, 4);
+    out->version = (unsigned)read_big_endian(h + 4, 4);
+    out->cluster_bits = (unsigned)read_big_endian(h + 20, 4);
+    out->size = read_big_endian(h + 24, 8);
+    out->encrypted = read_big_endian(h + 32, 4) != 0;
+    out->snapshots = (unsigned)read_big_endian(h + 60, 4);
     out->refcount_bits = V2_REFCOUNTS;
     if (out->version >= 3) {
-        incompatible = be(h + V2_HEADER_SIZE, 8);
+        incompatible = read_big_endian(h + V2_HEADER_SIZE, 8);
         out->data_file = (incompatible & DATA_FILE) != 0;
         out->extended_l2 = (incompatible & EXTENDED_L2) != 0;
-        out->zstd = (incompatible & COMPRESSION) != 0 && be(h + 100, 4) > 104 && h[104] == TYPE_ZSTD;
-        out->lazy_refcounts = (be(h + 80, 8) & LAZY) != 0;
-        out->refcount_bits = 1u << (be(h + 96, 4) & 7);
+        out->zstd =
+            (incompatible & COMPRESSION) != 0 && read_big_endian(h + 100, 4) > 104 && h[104] == TYPE_ZSTD;
+        out->lazy_refcounts = (read_big_endian(h + 80, 8) & LAZY) != 0;
+        out->refcount_bits = 1u << (read_big_endian(h + 96, 4) & 7);
     }
 }
 

@@ -11,7 +11,7 @@
 
 #include "common/err.h"
 
-struct image_below {
+struct image_backing {
     char backing[PATH_MAX]; /* absolute path; "" if none, or not a file */
     char format[32];        /* of the backing file; "" if not specified */
     char data[PATH_MAX];    /* external data file; "" if none */
@@ -24,17 +24,17 @@ struct image_below {
  * path's directory, even if path is a symbolic link. format comes from the definition. Only qcow2 headers
  * are read, because the guest controls the contents of a raw image. Returns RC_OK or RC_IO.
  */
-int image_read(const char *path, const char *format, struct image_below *out);
+int image_read_backing(const char *path, const char *format, struct image_backing *out);
 /*
  * Sets the backing file of a qcow2 image, which must not be in use, to the absolute path `below`. Does
  * nothing if the image has no backing file or already has this one. Returns RC_OK, RC_REFUSED if the name
  * does not fit in the header, or RC_IO.
  */
-int image_put_below(const char *path, const char *below, struct err *e);
+int image_set_backing_file(const char *path, const char *below, struct err *e);
 
 /*
  * Asks qemu-img for the size that a guest sees. `source` is a path or a URL, and may be in use. Returns like
- * program_read(); with RC_OK, *known is false if the output has no size.
+ * program_capture_output(); with RC_OK, *known is false if the output has no size.
  */
 int image_virtual_size(const char *source, const char *format, uint64_t *bytes, bool *known, struct err *e);
 

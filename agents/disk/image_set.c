@@ -37,7 +37,7 @@ void image_set_fini(struct image_set *set)
     memset(set, 0, sizeof *set);
 }
 
-static int add(struct image_set *set, const struct image_file *file, struct err *e)
+static int append_file(struct image_set *set, const struct image_file *file, struct err *e)
 {
     struct image_file *more =
         (set->n & (set->n - 1)) != 0 ? set->v : realloc(set->v, (set->n > 0 ? 2 * set->n : 1) * sizeof *more);
@@ -56,7 +56,7 @@ int image_set_parse(const char *text, struct image_set *out, struct err *e)
     int rc = RC_OK;
 
     while (rc == RC_OK && image_list_next(&text, &file.entry)) {
-        rc = add(out, &file, e);
+        rc = append_file(out, &file, e);
     }
     return rc == RC_OK && *text != '\0' ? err_set(e, RC_BAD_INPUT, "the list of disk images is malformed")
                                         : rc;
@@ -91,7 +91,7 @@ int image_probe(struct image_file *file)
 /* ---- the files of a definition ---- */
 
 struct walk {
-    struct shared mounts;
+    struct mount_table mounts;
     struct image_set *out;
     const char *target;
     struct err *e;
@@ -105,7 +105,7 @@ static int add_file(struct walk *w, const char *path, enum image_kind kind)
     char real[PATH_MAX], place[PATH_MAX];
     int error;
 
-    if (!shared_has(&w->mounts, realpath(path, real) != NULL ? real : path, place) ||
+    if (!mount_table_on_volume(&w->mounts, realpath(path, real) != NULL ? real : path, place) ||
         snprintf(file.entry.path, IMAGE_PATH_SIZE, "%s", kind == IMAGE_DISK ? path : place) >=
             IMAGE_PATH_SIZE) {
         return RC_OK;
@@ -115,7 +115,7 @@ static int add_file(struct walk *w, const char *path, enum image_kind kind)
     if (error != 0 && error != ENOENT && error != ENOTDIR) {
         return err_set(w->e, RC_IO, "cannot read image '%s': %s", path, strerror(error));
     }
-    return add(w->out, &file, w->e);
+    return append_file(w->out, &file, w->e);
 }
 
 /* Adds a disk and its backing chain. If in_xml is true, the definition names the backing file and QEMU
@@ -123,12 +123,13 @@ static int add_file(struct walk *w, const char *path, enum image_kind kind)
 static int add_chain(struct walk *w, const struct domain_disk *disk, bool in_xml)
 {
     int rc = add_file(w, disk->source, disk->below == 0 ? IMAGE_DISK : IMAGE_BACKING);
-    struct image_below below;
+    struct image_backing below;
     char path[PATH_MAX], format[sizeof below.format];
 
     (void)snprintf(path, sizeof path, "%s", disk->source);
     (void)snprintf(format, sizeof format, "%s", image_format(disk));
-    for (int depth = 0; rc == RC_OK && depth < IMAGE_CHAIN_MAX && image_read(path, format, &below) == RC_OK;
+    for (int depth = 0;
+         rc == RC_OK && depth < IMAGE_CHAIN_MAX && image_read_backing(path, format, &below) == RC_OK;
          depth++) {
         rc = below.data[0] != '\0' ? add_file(w, below.data, IMAGE_BACKING) : RC_OK;
         if (rc != RC_OK || in_xml || below.backing[0] == '\0') {
@@ -145,7 +146,7 @@ int image_set_of(const struct domain *d, const char *volume_dir, struct image_se
 {
     struct walk w = {.out = out, .e = e};
     bool writable = false;
-    int rc = shared_init(&w.mounts, 0, volume_dir);
+    int rc = mount_table_init(&w.mounts, 0, volume_dir);
 
     if (rc != RC_OK) {
         (void)err_set(e, rc, "cannot read the mount table of this host");
@@ -161,7 +162,7 @@ int image_set_of(const struct domain *d, const char *volume_dir, struct image_se
             rc = add_chain(&w, disk, xml_child(disk->node, "backingStore", d->tidy) != NULL);
         }
     }
-    shared_fini(&w.mounts);
+    mount_table_fini(&w.mounts);
     return rc;
 }
 
@@ -179,24 +180,24 @@ static size_t index_of(const struct image_set *set, dev_t dev, uint64_t inode)
 }
 
 /* Steps from the image in below->backing, which is read as below->format, to its backing file. */
-static bool step_down(struct image_below *below, struct stat *st)
+static bool next_backing_file(struct image_backing *below, struct stat *st)
 {
     char path[PATH_MAX], format[sizeof below->format];
 
     memcpy(path, below->backing, sizeof path);
     memcpy(format, below->format, sizeof format);
-    return image_read(path, format, below) == RC_OK && below->backing[0] != '\0' &&
+    return image_read_backing(path, format, below) == RC_OK && below->backing[0] != '\0' &&
            stat(below->backing, st) == 0 && S_ISREG(st->st_mode);
 }
 
 /* The index of the first writable disk in the backing chain of the image, or files->n. */
-static size_t base_of(const struct image_set *files, const char *image)
+static size_t find_base_disk(const struct image_set *files, const char *image)
 {
-    struct image_below below = {.format = "qcow2"};
+    struct image_backing below = {.format = "qcow2"};
     struct stat st;
 
     (void)snprintf(below.backing, sizeof below.backing, "%s", image);
-    for (int depth = 0; depth < IMAGE_CHAIN_MAX && step_down(&below, &st); depth++) {
+    for (int depth = 0; depth < IMAGE_CHAIN_MAX && next_backing_file(&below, &st); depth++) {
         size_t i = index_of(files, st.st_dev, st.st_ino);
 
         if (i < files->n) {
@@ -206,8 +207,8 @@ static size_t base_of(const struct image_set *files, const char *image)
     return files->n;
 }
 
-static int consider(const struct image_set *files, const char *path, bool foreign, struct image_set *out,
-                    struct err *e)
+static int add_if_overlay(const struct image_set *files, const char *path, bool foreign,
+                          struct image_set *out, struct err *e)
 {
     struct image_file file = {.entry.kind = IMAGE_OVERLAY, .foreign = foreign};
     struct stat st;
@@ -217,12 +218,12 @@ static int consider(const struct image_set *files, const char *path, bool foreig
         index_of(out, st.st_dev, st.st_ino) < out->n) {
         return RC_OK;
     }
-    file.base = base_of(files, path);
+    file.base = find_base_disk(files, path);
     if (file.base == files->n || image_probe(&file) != 0) {
         return RC_OK;
     }
     memcpy(file.entry.target, files->v[file.base].entry.target, sizeof file.entry.target);
-    return add(out, &file, e);
+    return append_file(out, &file, e);
 }
 
 static int by_path(const void *a, const void *b)
@@ -252,8 +253,8 @@ static struct sorted_paths sort_paths(const struct image_set *set, enum image_ki
     return p;
 }
 
-static int consider_neighbours(const struct image_set *files, const char *disk,
-                               const struct sorted_paths *skip, struct image_set *out, struct err *e)
+static int scan_dir_for_overlays(const struct image_set *files, const char *disk,
+                                 const struct sorted_paths *skip, struct image_set *out, struct err *e)
 {
     int length = (int)(strrchr(disk, '/') - disk), rc = RC_OK;
     const struct dirent *de;
@@ -266,7 +267,7 @@ static int consider_neighbours(const struct image_set *files, const char *disk,
     for (int n = 0; rc == RC_OK && dir != NULL && n < NEIGHBOURS_MAX && (de = readdir(dir)) != NULL; n++) {
         (void)snprintf(path, sizeof path, "%.*s/%s", length, disk, de->d_name);
         if (de->d_name[0] != '.' && bsearch(&key, skip->v, skip->n, sizeof key, by_path) == NULL) {
-            rc = consider(files, path, false, out, e);
+            rc = add_if_overlay(files, path, false, out, e);
         }
     }
     if (dir != NULL) {
@@ -279,7 +280,7 @@ static int consider_neighbours(const struct image_set *files, const char *disk,
  * completely. */
 static bool summarize_chain(const char *image, uint64_t *chain)
 {
-    struct image_below below = {.format = "qcow2"};
+    struct image_backing below = {.format = "qcow2"};
     char path[PATH_MAX], format[sizeof below.format];
     struct stat st;
 
@@ -288,7 +289,8 @@ static bool summarize_chain(const char *image, uint64_t *chain)
     for (int depth = 0; depth <= IMAGE_CHAIN_MAX && below.backing[0] != '\0'; depth++) {
         memcpy(path, below.backing, strlen(below.backing) + 1);
         memcpy(format, below.format, sizeof format);
-        if (stat(path, &st) < 0 || !S_ISREG(st.st_mode) || image_read(path, format, &below) != RC_OK) {
+        if (stat(path, &st) < 0 || !S_ISREG(st.st_mode) ||
+            image_read_backing(path, format, &below) != RC_OK) {
             return false;
         }
         *chain |= depth > 0 ? backing_bits(st.st_dev, st.st_ino) : 0;
@@ -330,15 +332,15 @@ int image_set_overlays(const struct image_set *files, const struct image_set *gi
 
         if (entry->kind < IMAGE_OTHER ||
             (entry->kind == IMAGE_OTHER && may_be_overlay(files, entry->path, cache))) {
-            rc = consider(files, entry->path,
-                          entry->kind == IMAGE_OTHER ||
-                              image_set_find(given, entry->path, IMAGE_OTHER, IMAGE_OTHER),
-                          out, e);
+            rc = add_if_overlay(files, entry->path,
+                                entry->kind == IMAGE_OTHER ||
+                                    image_set_find(given, entry->path, IMAGE_OTHER, IMAGE_OTHER),
+                                out, e);
         }
     }
     for (size_t i = 0; i < files->n && rc == RC_OK && neighbours; i++) {
         if (files->v[i].entry.kind == IMAGE_DISK) {
-            rc = consider_neighbours(files, files->v[i].entry.path, &skip, out, e);
+            rc = scan_dir_for_overlays(files, files->v[i].entry.path, &skip, out, e);
         }
     }
     free(skip.v);
@@ -349,7 +351,7 @@ int image_set_overlays(const struct image_set *files, const struct image_set *gi
 
 static int add_bases(const char *image, struct image_set *out, struct err *e)
 {
-    struct image_below below = {.format = "qcow2"};
+    struct image_backing below = {.format = "qcow2"};
     struct stat st;
     int rc = RC_OK;
 
@@ -357,9 +359,9 @@ static int add_bases(const char *image, struct image_set *out, struct err *e)
         return RC_OK;
     }
     (void)snprintf(below.backing, sizeof below.backing, "%s", image);
-    for (int depth = 0; rc == RC_OK && depth < IMAGE_CHAIN_MAX && step_down(&below, &st); depth++) {
+    for (int depth = 0; rc == RC_OK && depth < IMAGE_CHAIN_MAX && next_backing_file(&below, &st); depth++) {
         if (index_of(out, st.st_dev, st.st_ino) == out->n) {
-            rc = add(out, &(struct image_file){.entry.inode = st.st_ino, .dev = st.st_dev}, e);
+            rc = append_file(out, &(struct image_file){.entry.inode = st.st_ino, .dev = st.st_dev}, e);
         }
     }
     return rc;
@@ -450,7 +452,7 @@ static void note_overlay(const char *path, const struct stat *image, const char 
 
 static int scan_file(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
-    struct image_below b;
+    struct image_backing b;
 
     (void)at;
     if (kind == FTW_DNR || kind == FTW_NS) {
@@ -459,7 +461,7 @@ static int scan_file(const char *path, const struct stat *st, int kind, struct F
     if (kind != FTW_F || !S_ISREG(st->st_mode) || st->st_size < 512) {
         return 0;
     }
-    if (image_read(path, "qcow2", &b) != RC_OK) {
+    if (image_read_backing(path, "qcow2", &b) != RC_OK) {
         if (errno != ENOENT) {
             (void)snprintf(scan.unread, sizeof scan.unread, "%s", path);
         }
@@ -498,7 +500,7 @@ int image_scan_volumes(struct base_image *v, size_t n, const char *volume_dir, s
 
 /* Adds <backingStore type='file'><format type='qcow2'/><source file='…'/></backingStore> to `above`, and
  * returns the new element. Returns NULL if path is not a file or block device, or if out of memory. */
-static xmlNode *name_image(xmlNode *above, const char *path, const char *format)
+static xmlNode *add_backing_store(xmlNode *above, const char *path, const char *format)
 {
     bool device, file;
     struct stat st;
@@ -520,9 +522,9 @@ static xmlNode *name_image(xmlNode *above, const char *path, const char *format)
 
 /* Adds the image's backing chain as nested <backingStore> elements, ending with an empty one. Returns
  * false if part of the chain is unknown; the caller must then remove the added elements. */
-static bool name_all(xmlNode *disk, const char *path, const char *format)
+static bool add_backing_chain_xml(xmlNode *disk, const char *path, const char *format)
 {
-    struct image_below b;
+    struct image_backing b;
     char image[PATH_MAX], kind[32];
 
     (void)snprintf(image, sizeof image, "%s", path);
@@ -531,7 +533,7 @@ static bool name_all(xmlNode *disk, const char *path, const char *format)
         if (strcmp(kind, "raw") == 0) {
             return xmlNewChild(disk, NULL, X("backingStore"), NULL) != NULL;
         }
-        if (strcmp(kind, "qcow2") != 0 || image_read(image, kind, &b) != RC_OK || b.data[0] != '\0') {
+        if (strcmp(kind, "qcow2") != 0 || image_read_backing(image, kind, &b) != RC_OK || b.data[0] != '\0') {
             return false;
         }
         if (b.whole) {
@@ -542,12 +544,12 @@ static bool name_all(xmlNode *disk, const char *path, const char *format)
         }
         (void)snprintf(image, sizeof image, "%s", b.backing);
         (void)snprintf(kind, sizeof kind, "%s", b.format);
-        disk = name_image(disk, image, kind);
+        disk = add_backing_store(disk, image, kind);
     }
     return false;
 }
 
-int chain_name(struct domain *d)
+int domain_add_backing_chains(struct domain *d)
 {
     bool changed = false;
 
@@ -559,7 +561,7 @@ int chain_name(struct domain *d)
             xml_child(k->node, "backingStore", false) != NULL) {
             continue;
         }
-        if (!name_all(k->node, k->source, k->format)) {
+        if (!add_backing_chain_xml(k->node, k->source, k->format)) {
             added = xml_child(k->node, "backingStore", false);
             xmlUnlinkNode(added);
             xmlFreeNode(added);

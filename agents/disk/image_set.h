@@ -83,6 +83,6 @@ int image_scan_volumes(struct base_image *v, size_t n, const char *volume_dir, s
  * libvirt would find the chain in the image headers. But QEMU's AppArmor rules are generated earlier, by a
  * helper that is not allowed to read every image and so relies on the domain XML.
  */
-int chain_name(struct domain *d);
+int domain_add_backing_chains(struct domain *d);
 
 #endif

@@ -31,7 +31,7 @@ struct pass {
     struct err *e;
 };
 
-static uint64_t be(const uint8_t *p, unsigned bytes)
+static uint64_t read_big_endian(const uint8_t *p, unsigned bytes)
 {
     uint64_t v = 0;
 
@@ -41,24 +41,24 @@ static uint64_t be(const uint8_t *p, unsigned bytes)
     return v;
 }
 
-static uint64_t padded(uint64_t size)
+static uint64_t align_to_8(uint64_t size)
 {
     return (size + 7) & ~UINT64_C(7);
 }
 
-static int damaged(const struct pass *p)
+static int fail_corrupt_metadata(const struct pass *p)
 {
     return err_set(p->e, RC_CORRUPT, "the qcow2 metadata of '%s' is invalid", p->w->path);
 }
 
 /* Reads len bytes of the file at offset `at`. The caller must free *out, even after a failure. */
-static int load(const struct pass *p, uint64_t at, uint64_t len, uint8_t **out)
+static int read_metadata(const struct pass *p, uint64_t at, uint64_t len, uint8_t **out)
 {
     uint64_t skip = at % COPY_ALIGN, size = (skip + len) / COPY_ALIGN * COPY_ALIGN + COPY_ALIGN;
 
     *out = NULL;
     if (len > TABLE_MAX || at > OFFSET_MASK) {
-        (void)damaged(p);
+        (void)fail_corrupt_metadata(p);
         return RC_CORRUPT;
     }
     *out = aligned_alloc(COPY_ALIGN, size);
@@ -74,7 +74,7 @@ static int load(const struct pass *p, uint64_t at, uint64_t len, uint8_t **out)
     return RC_OK;
 }
 
-static int flush(struct pass *p)
+static int visit_pending_range(struct pass *p)
 {
     struct range part = p->pending;
 
@@ -82,12 +82,12 @@ static int flush(struct pass *p)
     return p->w->begun && part.end > part.at ? p->w->visit(p->w->ctx, part, p->e) : RC_OK;
 }
 
-static int add(struct pass *p, uint64_t at, uint64_t len)
+static int add_range(struct pass *p, uint64_t at, uint64_t len)
 {
     int rc = RC_OK;
 
     if (at != p->pending.end) {
-        rc = flush(p);
+        rc = visit_pending_range(p);
         p->pending.at = at;
     }
     p->pending.end = at + len;
@@ -98,13 +98,13 @@ static int add(struct pass *p, uint64_t at, uint64_t len)
 static int add_table(struct pass *p, uint64_t at, uint64_t n)
 {
     AUTO_FREE uint8_t *table = NULL;
-    int rc = load(p, at, n * 8, &table);
+    int rc = read_metadata(p, at, n * 8, &table);
 
-    rc = rc == RC_OK ? add(p, at, n * 8) : rc;
+    rc = rc == RC_OK ? add_range(p, at, n * 8) : rc;
     for (uint64_t i = 0; rc == RC_OK && i < n; i++) {
-        uint64_t cluster = be(table + i * 8, 8) & OFFSET_MASK;
+        uint64_t cluster = read_big_endian(table + i * 8, 8) & OFFSET_MASK;
 
-        rc = cluster != 0 ? add(p, cluster, p->cluster) : RC_OK;
+        rc = cluster != 0 ? add_range(p, cluster, p->cluster) : RC_OK;
     }
     return rc;
 }
@@ -123,9 +123,9 @@ static bool is_written(struct pass *p, uint64_t guest_at)
 static int add_data(struct pass *p, uint64_t entry)
 {
     if ((entry & COMPRESSED) != 0) { /* compressed data may span two clusters */
-        return add(p, entry & ((UINT64_C(1) << (70 - p->w->cluster_bits)) - 1), 2 * p->cluster);
+        return add_range(p, entry & ((UINT64_C(1) << (70 - p->w->cluster_bits)) - 1), 2 * p->cluster);
     }
-    return (entry & OFFSET_MASK) != 0 ? add(p, entry & OFFSET_MASK, p->cluster) : RC_OK;
+    return (entry & OFFSET_MASK) != 0 ? add_range(p, entry & OFFSET_MASK, p->cluster) : RC_OK;
 }
 
 static int walk_l2(struct pass *p, size_t index, uint64_t at)
@@ -137,14 +137,14 @@ static int walk_l2(struct pass *p, size_t index, uint64_t at)
     if (at == 0) {
         return RC_OK;
     }
-    rc = load(p, at, p->cluster, &p->w->l2[index]);
-    rc = rc == RC_OK ? add(p, at, p->cluster) : rc;
+    rc = read_metadata(p, at, p->cluster, &p->w->l2[index]);
+    rc = rc == RC_OK ? add_range(p, at, p->cluster) : rc;
     for (uint64_t i = 0; rc == RC_OK && i < entries; i++) {
         const uint8_t *entry = p->w->l2[index] + i * p->entry_size;
 
         if (is_written(p, (index * entries + i) * p->cluster) || before == NULL ||
             memcmp(entry, before + i * p->entry_size, p->entry_size) != 0) {
-            rc = add_data(p, be(entry, 8));
+            rc = add_data(p, read_big_endian(entry, 8));
         }
     }
     return rc;
@@ -155,7 +155,7 @@ static int check_l2_size(const struct pass *p, const uint8_t *l1, size_t n)
     uint64_t bytes = 0;
 
     for (size_t i = 0; i < n; i++) {
-        bytes += (be(l1 + i * 8, 8) & OFFSET_MASK) != 0 ? p->cluster : 0;
+        bytes += (read_big_endian(l1 + i * 8, 8) & OFFSET_MASK) != 0 ? p->cluster : 0;
     }
     return bytes <= p->w->most_l2_bytes
                ? RC_OK
@@ -166,7 +166,7 @@ static int walk_l1(struct pass *p, uint64_t at, size_t n)
 {
     struct qcow2_walk *w = p->w;
     AUTO_FREE uint8_t *l1 = NULL;
-    int rc = load(p, at, (uint64_t)n * 8, &l1);
+    int rc = read_metadata(p, at, (uint64_t)n * 8, &l1);
 
     rc = rc == RC_OK && !w->begun && w->most_l2_bytes != 0 ? check_l2_size(p, l1, n) : rc;
     if (rc == RC_OK && n > w->tables) {
@@ -179,9 +179,9 @@ static int walk_l1(struct pass *p, uint64_t at, size_t n)
         w->l2 = more;
         w->tables = n;
     }
-    rc = rc == RC_OK ? add(p, at, (uint64_t)n * 8) : rc;
+    rc = rc == RC_OK ? add_range(p, at, (uint64_t)n * 8) : rc;
     for (size_t i = 0; rc == RC_OK && i < w->tables; i++) {
-        rc = walk_l2(p, i, i < n ? be(l1 + i * 8, 8) & OFFSET_MASK : 0);
+        rc = walk_l2(p, i, i < n ? read_big_endian(l1 + i * 8, 8) & OFFSET_MASK : 0);
     }
     return rc;
 }
@@ -193,17 +193,18 @@ static int walk_l1(struct pass *p, uint64_t at, size_t n)
 static int check_snapshots(struct pass *p, uint64_t at, uint64_t n)
 {
     struct hash all = {0, 0};
-    int rc = n <= SNAPSHOTS_MAX ? RC_OK : damaged(p);
+    int rc = n <= SNAPSHOTS_MAX ? RC_OK : fail_corrupt_metadata(p);
 
     for (uint64_t i = 0; rc == RC_OK && i < n; i++) {
         AUTO_FREE uint8_t *entry = NULL;
 
-        rc = load(p, at, SNAPSHOT_SIZE, &entry);
+        rc = read_metadata(p, at, SNAPSHOT_SIZE, &entry);
         if (rc == RC_OK) {
-            uint64_t size = padded(SNAPSHOT_SIZE + be(entry + 12, 2) + be(entry + 14, 2) + be(entry + 36, 4));
+            uint64_t size = align_to_8(SNAPSHOT_SIZE + read_big_endian(entry + 12, 2) +
+                                       read_big_endian(entry + 14, 2) + read_big_endian(entry + 36, 4));
 
             all = hash_bytes(all, entry, SNAPSHOT_SIZE - 4); /* includes the L1 offset and timestamp */
-            rc = add(p, at, size);
+            rc = add_range(p, at, size);
             at += size;
         }
     }
@@ -218,14 +219,14 @@ static int check_snapshots(struct pass *p, uint64_t at, uint64_t n)
 static int add_bitmaps(struct pass *p, uint64_t at, uint64_t size)
 {
     AUTO_FREE uint8_t *directory = NULL;
-    int rc = load(p, at, size, &directory);
+    int rc = read_metadata(p, at, size, &directory);
 
-    rc = rc == RC_OK ? add(p, at, size) : rc;
+    rc = rc == RC_OK ? add_range(p, at, size) : rc;
     for (uint64_t i = 0; rc == RC_OK && i + BITMAP_SIZE <= size;) {
         const uint8_t *entry = directory + i;
 
-        rc = add_table(p, be(entry, 8), be(entry + 8, 4));
-        i += padded(BITMAP_SIZE + be(entry + 18, 2) + be(entry + 20, 4));
+        rc = add_table(p, read_big_endian(entry, 8), read_big_endian(entry + 8, 4));
+        i += align_to_8(BITMAP_SIZE + read_big_endian(entry + 18, 2) + read_big_endian(entry + 20, 4));
     }
     return rc;
 }
@@ -233,12 +234,12 @@ static int add_bitmaps(struct pass *p, uint64_t at, uint64_t size)
 static int walk_extensions(struct pass *p, uint64_t at)
 {
     AUTO_FREE uint8_t *first = NULL;
-    int rc = load(p, 0, p->cluster, &first);
+    int rc = read_metadata(p, 0, p->cluster, &first);
 
-    for (; rc == RC_OK && at + 8 + 24 <= p->cluster && be(first + at, 4) != 0;
-         at += 8 + padded(be(first + at + 4, 4))) {
-        if (be(first + at, 4) == EXT_BITMAPS) {
-            return add_bitmaps(p, be(first + at + 24, 8), be(first + at + 16, 8));
+    for (; rc == RC_OK && at + 8 + 24 <= p->cluster && read_big_endian(first + at, 4) != 0;
+         at += 8 + align_to_8(read_big_endian(first + at + 4, 4))) {
+        if (read_big_endian(first + at, 4) == EXT_BITMAPS) {
+            return add_bitmaps(p, read_big_endian(first + at + 24, 8), read_big_endian(first + at + 16, 8));
         }
     }
     return rc;
@@ -248,17 +249,20 @@ static int walk_extensions(struct pass *p, uint64_t at)
 
 static int check_header(struct pass *p, const uint8_t *h)
 {
-    uint64_t version = be(h + 4, 4), bits = be(h + 20, 4), incompatible = version == 3 ? be(h + 72, 8) : 0;
+    uint64_t version = read_big_endian(h + 4, 4), bits = read_big_endian(h + 20, 4),
+             incompatible = version == 3 ? read_big_endian(h + 72, 8) : 0;
 
-    if (be(h, 4) != MAGIC || bits < 9 || bits > 21 || (p->w->begun && bits != p->w->cluster_bits)) {
-        (void)damaged(p);
+    if (read_big_endian(h, 4) != MAGIC || bits < 9 || bits > 21 ||
+        (p->w->begun && bits != p->w->cluster_bits)) {
+        (void)fail_corrupt_metadata(p);
         return RC_CORRUPT;
     }
     p->w->cluster_bits = (unsigned)bits;
     p->cluster = UINT64_C(1) << bits;
     p->entry_size = (incompatible & EXTENDED_L2) != 0 ? 16 : 8;
-    if ((version != 2 && version != 3) || be(h + 32, 4) != 0 || (incompatible & ~KNOWN_INCOMPATIBLE) != 0 ||
-        (version == 3 && (be(h + 88, 8) & ~KNOWN_AUTOCLEAR) != 0)) {
+    if ((version != 2 && version != 3) || read_big_endian(h + 32, 4) != 0 ||
+        (incompatible & ~KNOWN_INCOMPATIBLE) != 0 ||
+        (version == 3 && (read_big_endian(h + 88, 8) & ~KNOWN_AUTOCLEAR) != 0)) {
         return err_set(p->e, RC_REFUSED, "'%s' uses an unsupported qcow2 feature", p->w->path);
     }
     return RC_OK;
@@ -268,15 +272,17 @@ int qcow2_walk(struct qcow2_walk *w, const struct range *written, size_t n, stru
 {
     struct pass p = {.w = w, .written = written, .left = n, .e = e};
     AUTO_FREE uint8_t *h = NULL;
-    int rc = load(&p, 0, HEADER_SIZE, &h);
+    int rc = read_metadata(&p, 0, HEADER_SIZE, &h);
 
     rc = rc == RC_OK ? check_header(&p, h) : rc;
-    rc = rc == RC_OK ? add(&p, 0, p.cluster) : rc;
-    rc = rc == RC_OK ? check_snapshots(&p, be(h + 64, 8), be(h + 60, 4)) : rc;
-    rc = rc == RC_OK ? walk_l1(&p, be(h + 40, 8), be(h + 36, 4)) : rc;
-    rc = rc == RC_OK ? add_table(&p, be(h + 48, 8), be(h + 56, 4) * p.cluster / 8) : rc; /* refcount table */
-    rc = rc == RC_OK && be(h + 4, 4) == 3 ? walk_extensions(&p, be(h + 100, 4)) : rc;
-    rc = rc == RC_OK ? flush(&p) : rc;
+    rc = rc == RC_OK ? add_range(&p, 0, p.cluster) : rc;
+    rc = rc == RC_OK ? check_snapshots(&p, read_big_endian(h + 64, 8), read_big_endian(h + 60, 4)) : rc;
+    rc = rc == RC_OK ? walk_l1(&p, read_big_endian(h + 40, 8), read_big_endian(h + 36, 4)) : rc;
+    rc = rc == RC_OK ? add_table(&p, read_big_endian(h + 48, 8), read_big_endian(h + 56, 4) * p.cluster / 8)
+                     : rc; /* refcount table */
+    rc =
+        rc == RC_OK && read_big_endian(h + 4, 4) == 3 ? walk_extensions(&p, read_big_endian(h + 100, 4)) : rc;
+    rc = rc == RC_OK ? visit_pending_range(&p) : rc;
     w->begun = true;
     return rc;
 }

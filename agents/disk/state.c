@@ -161,7 +161,7 @@ static bool is_served(const char *path)
 {
     struct net_disk d;
 
-    return path[0] != '/' && net_disk_read(path, &d);
+    return path[0] != '/' && net_disk_parse(path, &d);
 }
 
 static bool take_disk(struct state *s, const char *p)
@@ -353,14 +353,14 @@ static int look_at_path(const char *path, struct state_disk *d, struct err *e)
     if (fd >= 0) {
         (void)close(fd);
     }
-    drbd_lower(path, raised);
+    drbd_demote_if_promoted(path, raised);
     return rc;
 }
 
 /* D6: a logical volume is inactive while no QEMU on this host uses it, so activate it just for the read. */
 static int look(const char *path, struct state_disk *d, struct err *e)
 {
-    bool inactive = lvm_volume_is(path) && access(path, F_OK) != 0;
+    bool inactive = lvm_is_volume_path(path) && access(path, F_OK) != 0;
     struct err ignored = ERR_INIT;
     int rc;
 
@@ -587,7 +587,7 @@ int disk_mark_served(const char *disk, uint64_t *bytes, uint64_t *mark, struct e
         args[n++] = read[i];
     }
     args[n++] = url;
-    rc = rc == RC_OK ? program_read(args, &out, e) : rc;
+    rc = rc == RC_OK ? program_capture_output(args, &out, e) : rc;
     buf_u8(&out, 0);
     if (rc == RC_OK && !out.failed) {
         *mark = sum_dump((const char *)out.data);

@@ -31,14 +31,14 @@
 #define DAY     86400
 
 /* A loaded certificate, with its CA certificate and private key. */
-struct held {
+struct loaded_cert {
     gnutls_x509_crt_t cert, ca;
     gnutls_x509_privkey_t key;
 };
 
 /* Reads a PEM file into `cert`, or into `key` if `cert` is NULL. The caller has initialized that object.
  * Returns 0 or a GnuTLS error code. */
-static int import(const char *path, gnutls_x509_crt_t cert, gnutls_x509_privkey_t key)
+static int import_pem(const char *path, gnutls_x509_crt_t cert, gnutls_x509_privkey_t key)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = files_read(path, PEM_MAX, &b, NULL);
@@ -56,7 +56,7 @@ static int import(const char *path, gnutls_x509_crt_t cert, gnutls_x509_privkey_
     return rc;
 }
 
-static bool fits(const struct held *h)
+static bool key_matches_cert(const struct loaded_cert *h)
 {
     unsigned char a[64], b[64];
     size_t n = sizeof a, m = sizeof b;
@@ -66,11 +66,11 @@ static bool fits(const struct held *h)
 }
 
 /* Returns why the certificate is unusable, or NULL if it is valid. */
-static const char *fault(const struct held *h)
+static const char *cert_problem(const struct loaded_cert *h)
 {
     unsigned status = 0, usage = 0, critical;
 
-    if (!fits(h)) {
+    if (!key_matches_cert(h)) {
         return "the private key does not match the certificate";
     }
     if (gnutls_x509_crt_list_verify(&h->cert, 1, &h->ca, 1, NULL, 0, 0, &status) < 0) {
@@ -92,7 +92,7 @@ static const char *fault(const struct held *h)
     return NULL;
 }
 
-static struct json_object *names_of(gnutls_x509_crt_t cert)
+static struct json_object *cert_alt_names(gnutls_x509_crt_t cert)
 {
     struct json_object *names = json_object_new_array();
     unsigned type;
@@ -118,7 +118,7 @@ static struct json_object *names_of(gnutls_x509_crt_t cert)
     }
 }
 
-static void put_authority(struct json_object *o, gnutls_x509_crt_t ca)
+static void put_ca_fingerprint(struct json_object *o, gnutls_x509_crt_t ca)
 {
     unsigned char sum[32];
     size_t n = sizeof sum;
@@ -132,11 +132,11 @@ static void put_authority(struct json_object *o, gnutls_x509_crt_t ca)
     }
 }
 
-static bool is_ours(const char *path)
+static bool is_cluster_cert_file(const char *path)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
-    return files_read(path, PEM_MAX, &b, NULL) == RC_OK && pki_is_ours((const char *)b.data);
+    return files_read(path, PEM_MAX, &b, NULL) == RC_OK && pki_issued_by_clusterd((const char *)b.data);
 }
 
 /* Appends a description of the certificate file to `all`, if the file exists. */
@@ -144,7 +144,7 @@ static void inspect_certificate(struct json_object *all, const char *use, const 
                                 const char *key)
 {
     struct json_object *o;
-    struct held h;
+    struct loaded_cert h;
     struct stat st;
 
     if (stat(cert, &st) != 0) {
@@ -156,17 +156,17 @@ static void inspect_certificate(struct json_object *all, const char *use, const 
     (void)gnutls_x509_privkey_init(&h.key);
     put_text(o, "use", use);
     put_text(o, "file", cert);
-    put_bool(o, "ours", is_ours(cert));
-    if (import(cert, h.cert, NULL) < 0) {
+    put_bool(o, "ours", is_cluster_cert_file(cert));
+    if (import_pem(cert, h.cert, NULL) < 0) {
         put_text(o, "fault", "cannot read the certificate");
     } else {
         put_int(o, "days", (gnutls_x509_crt_get_expiration_time(h.cert) - time(NULL)) / DAY);
-        put_json(o, "names", names_of(h.cert));
-        if (import(ca, h.ca, NULL) < 0 || import(key, NULL, h.key) < 0) {
+        put_json(o, "names", cert_alt_names(h.cert));
+        if (import_pem(ca, h.ca, NULL) < 0 || import_pem(key, NULL, h.key) < 0) {
             put_text(o, "fault", "cannot read the CA certificate or the private key");
         } else {
-            put_authority(o, h.ca);
-            put_text(o, "fault", fault(&h));
+            put_ca_fingerprint(o, h.ca);
+            put_text(o, "fault", cert_problem(&h));
         }
     }
     append_json(all, o);
@@ -175,7 +175,7 @@ static void inspect_certificate(struct json_object *all, const char *use, const 
     gnutls_x509_privkey_deinit(h.key);
 }
 
-static void look_at_qemu(struct json_object *all, const char *folder, const char *end)
+static void inspect_qemu_cert(struct json_object *all, const char *folder, const char *end)
 {
     char use[64], ca[512], cert[512], key[512];
 
@@ -196,9 +196,9 @@ void inspect_certificates(struct json_object *request, struct json_object *facts
                         "/etc/pki/libvirt/servercert.pem", "/etc/pki/libvirt/private/serverkey.pem");
     inspect_certificate(all, "libvirt's client certificate", "/etc/pki/CA/cacert.pem",
                         "/etc/pki/libvirt/clientcert.pem", "/etc/pki/libvirt/private/clientkey.pem");
-    pki_qemu_folder(folder, sizeof folder);
-    look_at_qemu(all, folder, "server");
-    look_at_qemu(all, folder, "client");
+    pki_qemu_cert_dir(folder, sizeof folder);
+    inspect_qemu_cert(all, folder, "server");
+    inspect_qemu_cert(all, folder, "client");
     put_json(facts, "certificates", all);
 }
 
@@ -233,7 +233,7 @@ static unsigned own_addresses(const char *name, const struct corosync_conf *conf
     return n;
 }
 
-static int renew_own(struct json_object *result, struct err *err)
+static int renew_host_cert(struct json_object *result, struct err *err)
 {
     static struct corosync_conf conf;
     const char *addresses[COROSYNC_LINKS];
@@ -252,7 +252,7 @@ static int renew_own(struct json_object *result, struct err *err)
 
 /* ---- renewal when clusterd starts ---- */
 
-static void say(struct json_object *result, const char *list)
+static void print_text_list(struct json_object *result, const char *list)
 {
     struct json_object *texts = get_json(result, list);
 
@@ -261,14 +261,14 @@ static void say(struct json_object *result, const char *list)
     }
 }
 
-int renew(void)
+int renew_at_startup(void)
 {
     AUTO_JSON struct json_object *result = json_object_new_object();
     struct err err = ERR_INIT;
-    int rc = renew_own(result, &err);
+    int rc = renew_host_cert(result, &err);
 
-    say(result, "done");
-    say(result, "notes");
+    print_text_list(result, "done");
+    print_text_list(result, "notes");
     if (rc != RC_OK) {
         (void)fprintf(stderr, "cannot renew the host certificate: %s\n", err.msg);
     }
@@ -278,7 +278,7 @@ int renew(void)
 /* ---- the periodic check ---- */
 
 /* Formats a date, such as "2031-12-22". */
-static void put_day(time_t at, char out[16])
+static void format_date(time_t at, char out[16])
 {
     struct tm tm;
 
@@ -289,7 +289,7 @@ static void put_day(time_t at, char out[16])
 
 /* Describes the first certificate on this host, whoever issued it, that is invalid or expires soon. The
  * text must not change from day to day, because each new text is reported to the whole cluster. */
-static void find_trouble(char *out, size_t size)
+static void find_cert_problem(char *out, size_t size)
 {
     AUTO_JSON struct json_object *facts = json_object_new_object();
     struct json_object *all;
@@ -302,7 +302,7 @@ static void find_trouble(char *out, size_t size)
         const char *file = get_text(c, "file");
         char day[16];
 
-        put_day(time(NULL) + (time_t)days * DAY, day);
+        format_date(time(NULL) + (time_t)days * DAY, day);
         if (fault != NULL) {
             (void)snprintf(out, size, "'%s': %s", file, json_object_get_string(fault));
         } else if (days < SOON_DAYS) {
@@ -326,13 +326,13 @@ static void read_revoked(char *out, size_t size)
 
 /* Warns if the CA expires soon or its replacement is unfinished. All certificates expire with the CA, and
  * an operator must install a new CA on all hosts. */
-static void judge_authority(char *out, size_t size)
+static void check_ca(char *out, size_t size)
 {
     CLEANUP(buf_fini) struct buf ca = BUF_INIT;
     struct stat st;
 
     if (out[0] == '\0' && files_read(PKI_DIR "/ca.pem", OWN_PEM_MAX, &ca, NULL) == RC_OK &&
-        pki_left((const char *)ca.data) < AUTHORITY_PERCENT) {
+        pki_validity_left_percent((const char *)ca.data) < AUTHORITY_PERCENT) {
         (void)snprintf(out, size,
                        "the cluster's certificate authority (CA) expires within three years; replace it: "
                        "clusterctl cluster setup NAME HOST... --new-authority");
@@ -344,7 +344,7 @@ static void judge_authority(char *out, size_t size)
     }
 }
 
-int keep_certificates(void)
+int maintain_certificates(void)
 {
     static char revoked[REVOKED_MAX];
     AUTO_JSON struct json_object *result = json_object_new_object();
@@ -354,20 +354,20 @@ int keep_certificates(void)
     int rc;
 
     read_revoked(revoked, sizeof revoked);
-    rc = pki_note_revoked(revoked, &e); /* may include this host's, if it was removed and re-added */
-    rc = rc == RC_OK ? renew_own(result, &e) : rc;
+    rc = pki_store_revoked(revoked, &e); /* may include this host's, if it was removed and re-added */
+    rc = rc == RC_OK ? renew_host_cert(result, &e) : rc;
     rc = rc == RC_OK ? pki_refuse_revoked(result, &e) : rc;
     if (rc != RC_OK) {
         (void)snprintf(trouble, sizeof trouble, "cannot renew the certificates: %s%s%s", e.msg,
                        e.hint[0] != '\0' ? ": " : "", e.hint);
     }
-    find_trouble(trouble, sizeof trouble);
-    pki_keep_listening(result, trouble, sizeof trouble);
-    judge_authority(trouble, sizeof trouble);
+    find_cert_problem(trouble, sizeof trouble);
+    pki_ensure_tls_socket(result, trouble, sizeof trouble);
+    check_ca(trouble, sizeof trouble);
     if (files_read(PKI_DIR "/host.pem", OWN_PEM_MAX, &own, NULL) == RC_OK) {
         (void)pki_serials((const char *)own.data, serials);
     }
-    say(result, "done");
+    print_text_list(result, "done");
     printf("serials: %s\ntrouble: %s\n", serials, trouble);
     return fflush(stdout) == 0 ? 0 : 1;
 }
@@ -413,8 +413,8 @@ static int read_pem(const char *path, char **text, struct err *err)
 }
 
 /* Issues one host's certificate, and adds it to the reply's `pki` object. */
-static int put_host(const struct pki_pair *ca, struct json_object *host, struct json_object *all,
-                    struct err *err)
+static int issue_host_cert(const struct pki_pair *ca, struct json_object *host, struct json_object *all,
+                           struct err *err)
 {
     const char *name = get_text(host, "name"), *also[NAMES_MAX];
     struct json_object *addresses = get_json(host, "addresses"), *o;
@@ -447,7 +447,7 @@ static int put_host(const struct pki_pair *ca, struct json_object *host, struct 
     return rc;
 }
 
-int issue(struct json_object *request, struct json_object *result, struct err *err)
+int issue_credentials(struct json_object *request, struct json_object *result, struct err *err)
 {
     const char *cluster = get_text(request, "cluster");
     struct json_object *hosts = get_json(request, "hosts"), *all = json_object_new_object();
@@ -465,7 +465,7 @@ int issue(struct json_object *request, struct json_object *result, struct err *e
         rc = rc == RC_OK ? read_pem(PKI_DIR "/ca.key", &ca.key, err) : rc;
     }
     for (size_t i = 0; i < n && rc == RC_OK; i++) {
-        rc = put_host(&ca, json_object_array_get_idx(hosts, i), all, err);
+        rc = issue_host_cert(&ca, json_object_array_get_idx(hosts, i), all, err);
     }
     pki_fini(&ca);
     return rc;
@@ -506,7 +506,7 @@ static int put_secret(struct json_object *result, struct err *err)
     return RC_OK;
 }
 
-int site_key(struct json_object *request, struct json_object *result, struct err *err)
+int make_site_key(struct json_object *request, struct json_object *result, struct err *err)
 {
     char authority[PKI_FINGERPRINT];
     CLEANUP(buf_fini) struct buf ca = BUF_INIT;

@@ -31,7 +31,7 @@ add_message(struct json_object *result, const char *list, const char *fmt, va_li
     append_text(get_json(result, list), text);
 }
 
-void configure_done(struct json_object *result, const char *fmt, ...)
+void configure_log_change(struct json_object *result, const char *fmt, ...)
 {
     va_list ap;
 
@@ -54,7 +54,7 @@ int configure_run(const char *const *args, struct err *err)
     return program_run_within(args, RUN_S, err);
 }
 
-bool configure_is(const char *program, const char *verb, const char *what)
+bool configure_query(const char *program, const char *verb, const char *what)
 {
     return configure_run((const char *const[]){program, verb, "--quiet", what, NULL}, NULL) == RC_OK;
 }
@@ -123,7 +123,7 @@ static int configure_apparmor(struct json_object *result, struct err *err)
         if (rc != RC_OK) {
             return rc;
         }
-        configure_done(result, "AppArmor: added rule '%s' to %s", r->rule, r->file);
+        configure_log_change(result, "AppArmor: added rule '%s' to %s", r->rule, r->file);
         if (apparmor_is_on() &&
             configure_run((const char *const[]){"apparmor_parser", "-r", r->profile, NULL}, &why) != RC_OK) {
             configure_note(
@@ -176,7 +176,7 @@ static int open_firewalld(const char *address, unsigned i, struct err *err)
 }
 
 /* ufw's unit is active wherever ufw is installed, so only ufw.conf shows whether it filters. */
-static bool runs_ufw(void)
+static bool is_ufw_enabled(void)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
@@ -184,18 +184,18 @@ static bool runs_ufw(void)
            strstr((const char *)b.data, "\nENABLED=yes") != NULL;
 }
 
-static bool runs_firewalld(void)
+static bool is_firewalld_active(void)
 {
-    return configure_is("systemctl", "is-active", "firewalld.service");
+    return configure_query("systemctl", "is-active", "firewalld.service");
 }
 
 static const struct firewall {
     const char *name;
     bool (*runs)(void);
     int (*open)(const char *address, unsigned i, struct err *err);
-} firewalls[] = {{"ufw", runs_ufw, open_ufw}, {"firewalld", runs_firewalld, open_firewalld}};
+} firewalls[] = {{"ufw", is_ufw_enabled, open_ufw}, {"firewalld", is_firewalld_active, open_firewalld}};
 
-static const uint8_t *bytes_of(const struct sockaddr *a, int family)
+static const uint8_t *address_bytes(const struct sockaddr *a, int family)
 {
     if (a == NULL || a->sa_family != family) {
         return NULL;
@@ -207,7 +207,7 @@ static const uint8_t *bytes_of(const struct sockaddr *a, int family)
 /* Gets the local subnet that contains `address`, or the address itself if there is none. Opening the whole
  * subnet also admits hosts that join later, and is safe because all three services authenticate their
  * peers. */
-static bool network_of(const char *address, char *out, size_t size)
+static bool subnet_of_address(const char *address, char *out, size_t size)
 {
     int family = strchr(address, ':') != NULL ? AF_INET6 : AF_INET;
     unsigned bytes = family == AF_INET ? 4 : 16, prefix = 0;
@@ -220,7 +220,8 @@ static bool network_of(const char *address, char *out, size_t size)
     (void)snprintf(out, size, "%s", address);
     (void)getifaddrs(&all);
     for (const struct ifaddrs *a = all; a != NULL; a = a->ifa_next) {
-        const uint8_t *own = bytes_of(a->ifa_addr, family), *mask = bytes_of(a->ifa_netmask, family);
+        const uint8_t *own = address_bytes(a->ifa_addr, family),
+                      *mask = address_bytes(a->ifa_netmask, family);
         unsigned same = 0, bits = 0;
 
         for (unsigned i = 0; own != NULL && mask != NULL && i < bytes; i++) {
@@ -241,7 +242,7 @@ static bool network_of(const char *address, char *out, size_t size)
 }
 
 /* Collects the distinct subnets of all peers as keys of `networks`. */
-static int read_peers(struct json_object *peers, struct json_object *networks, struct err *err)
+static int collect_peer_subnets(struct json_object *peers, struct json_object *networks, struct err *err)
 {
     for (size_t i = 0; i < json_object_array_length(peers); i++) {
         struct json_object *list = get_json(json_object_array_get_idx(peers, i), "addresses");
@@ -250,7 +251,7 @@ static int read_peers(struct json_object *peers, struct json_object *networks, s
             const char *address = text_at(list, k);
             char network[INET6_ADDRSTRLEN + 8];
 
-            if (!network_of(address, network, sizeof network)) {
+            if (!subnet_of_address(address, network, sizeof network)) {
                 return err_set(err, RC_BAD_INPUT, "'%.60s' is not an IP address", address);
             }
             put_bool(networks, network, true);
@@ -259,7 +260,7 @@ static int read_peers(struct json_object *peers, struct json_object *networks, s
     return RC_OK;
 }
 
-static int open_for(const struct firewall *f, struct json_object *networks, struct err *err)
+static int open_cluster_ports(const struct firewall *f, struct json_object *networks, struct err *err)
 {
     int rc = RC_OK;
 
@@ -277,15 +278,15 @@ static int configure_firewall(struct json_object *request, struct json_object *r
 {
     struct json_object *peers = get_json(request, "peers");
     AUTO_JSON struct json_object *networks = json_object_new_object();
-    int rc = json_object_is_type(peers, json_type_array) ? read_peers(peers, networks, err) : RC_OK;
+    int rc = json_object_is_type(peers, json_type_array) ? collect_peer_subnets(peers, networks, err) : RC_OK;
 
     for (size_t f = 0; f < sizeof firewalls / sizeof *firewalls && rc == RC_OK; f++) {
         if (json_object_object_length(networks) == 0 || !firewalls[f].runs()) {
             continue;
         }
-        rc = open_for(&firewalls[f], networks, err);
+        rc = open_cluster_ports(&firewalls[f], networks, err);
         if (rc == RC_OK) {
-            configure_done(
+            configure_log_change(
                 result, "%s now allows corosync, libvirt and live migration traffic from the cluster network",
                 firewalls[f].name);
         }
@@ -308,7 +309,7 @@ static int check_membership(const char *cluster, bool *member, struct err *err)
     *member = false;
     if (rc == RC_OK) {
         corosync_conf_read((const char *)text.data, conf);
-        *member = !corosync_conf_is_free(conf);
+        *member = !corosync_conf_is_unclustered(conf);
         if (*member && strcmp(conf->cluster, cluster) != 0) {
             rc = err_set(err, RC_REFUSED, "this host already belongs to cluster '%s'", conf->cluster);
             err_hint(err, "remove the host from that cluster first: clusterctl node remove NODE");
@@ -319,7 +320,7 @@ static int check_membership(const char *cluster, bool *member, struct err *err)
 }
 
 /* Installs the corosync key. A member with a different key belongs to another cluster of the same name. */
-static int put_key(const char *base64, bool member, bool *changed, struct err *err)
+static int install_corosync_key(const char *base64, bool member, bool *changed, struct err *err)
 {
     gnutls_datum_t in = {(unsigned char *)(uintptr_t)base64, (unsigned)strlen(base64)}, key = {NULL, 0};
     CLEANUP(buf_fini) struct buf old = BUF_INIT;
@@ -344,7 +345,7 @@ static int put_key(const char *base64, bool member, bool *changed, struct err *e
 }
 
 /* Refuses a host that belongs to another cluster, before anything is changed. */
-static int configure_allowed(struct json_object *request, struct err *err)
+static int check_may_configure(struct json_object *request, struct err *err)
 {
     const char *cluster = get_text(request, "cluster");
     bool member;
@@ -364,15 +365,15 @@ static int configure_corosync(struct json_object *request, struct json_object *r
     int rc = check_membership(cluster, &member, err);
 
     rc = rc != RC_OK || key == NULL ? rc : files_mkdirs(COROSYNC_DIR, 0755, err);
-    rc = rc != RC_OK || key == NULL ? rc : put_key(key, member, changed, err);
+    rc = rc != RC_OK || key == NULL ? rc : install_corosync_key(key, member, changed, err);
     if (rc == RC_OK && *changed) {
-        configure_done(result, "installed the cluster's corosync key as " COROSYNC_KEY);
+        configure_log_change(result, "installed the cluster's corosync key as " COROSYNC_KEY);
     }
     if (rc == RC_OK && conf != NULL && !member) { /* clusterd and the operator own a member's file */
         rc = files_replace(COROSYNC_CONF, conf, strlen(conf), 0644, err);
         *changed = true;
         if (rc == RC_OK) {
-            configure_done(result, COROSYNC_CONF " is configured for cluster '%s'", cluster);
+            configure_log_change(result, COROSYNC_CONF " is configured for cluster '%s'", cluster);
         }
     }
     return rc;
@@ -388,13 +389,13 @@ static int systemctl(const char *verb, const char *unit, struct err *err)
 /* Enables the unit and starts it. */
 static int start_unit(const char *unit, struct json_object *result, struct err *err)
 {
-    bool enabled = configure_is("systemctl", "is-enabled", unit),
-         active = configure_is("systemctl", "is-active", unit);
+    bool enabled = configure_query("systemctl", "is-enabled", unit),
+         active = configure_query("systemctl", "is-active", unit);
     int rc = enabled ? RC_OK : systemctl("enable", unit, err);
 
     rc = rc != RC_OK || active ? rc : systemctl("start", unit, err);
     if (rc == RC_OK && (!enabled || !active)) {
-        configure_done(result, "%s is running and enabled at boot", unit);
+        configure_log_change(result, "%s is running and enabled at boot", unit);
     } else if (rc != RC_OK) {
         err_hint(err, "check the log on that host: journalctl -b -u %s", unit);
     }
@@ -403,14 +404,14 @@ static int start_unit(const char *unit, struct json_object *result, struct err *
 
 /* libvirt-guests would stop the VMs at shutdown, before they can migrate. The unit is only disabled,
  * because stopping it would stop the VMs now. */
-static int disable_guests(struct json_object *result, struct err *err)
+static int disable_libvirt_guests(struct json_object *result, struct err *err)
 {
     int rc = RC_OK;
 
-    if (configure_is("systemctl", "is-enabled", "libvirt-guests.service")) {
+    if (configure_query("systemctl", "is-enabled", "libvirt-guests.service")) {
         rc = systemctl("disable", "libvirt-guests.service", err);
         if (rc == RC_OK) {
-            configure_done(
+            configure_log_change(
                 result, "disabled libvirt-guests.service, because the cluster now starts and stops the VMs");
         }
     }
@@ -446,16 +447,16 @@ static int start_corosync(bool changed, struct json_object *result, struct err *
 static int restart_libvirt(struct err *err)
 {
     return systemctl("try-restart",
-                     configure_is("systemctl", "is-active", "virtqemud.service") ? "virtqemud.service"
-                                                                                 : "libvirtd.service",
+                     configure_query("systemctl", "is-active", "virtqemud.service") ? "virtqemud.service"
+                                                                                    : "libvirtd.service",
                      err);
 }
 
 /* Starts and enables libvirt, corosync and clusterd, and disables libvirt-guests. */
 static int configure_services(struct json_object *result, bool changed, struct err *err)
 {
-    const char *libvirt =
-        configure_is("systemctl", "is-enabled", "virtqemud.socket") ? "virtqemud.socket" : "libvirtd.service";
+    const char *libvirt = configure_query("systemctl", "is-enabled", "virtqemud.socket") ? "virtqemud.socket"
+                                                                                         : "libvirtd.service";
     int rc;
 
     if (access("/run/systemd/system", F_OK) != 0) {
@@ -466,7 +467,7 @@ static int configure_services(struct json_object *result, bool changed, struct e
     if (getgrnam("clusterd") == NULL) { /* a package creates the group, but `make install` does not */
         (void)configure_run((const char *const[]){"systemd-sysusers", "clusterd.conf", NULL}, err);
     }
-    rc = disable_guests(result, err);
+    rc = disable_libvirt_guests(result, err);
     rc = rc != RC_OK || !changed ? rc : restart_libvirt(err);
     rc = rc != RC_OK ? rc : start_unit(libvirt, result, err);
     rc = rc != RC_OK ? rc : start_corosync(changed, result, err);
@@ -486,7 +487,7 @@ int configure(struct json_object *request, struct json_object *result, struct er
 
     put_json(result, "done", json_object_new_array());
     put_json(result, "notes", json_object_new_array());
-    rc = configure_allowed(request, err);
+    rc = check_may_configure(request, err);
     rc = rc != RC_OK ? rc : configure_apparmor(result, err);
     rc = rc != RC_OK ? rc : configure_firewall(request, result, err);
     rc = rc != RC_OK ? rc : configure_pki(request, result, err);

@@ -20,12 +20,13 @@
 int configure_pki(struct json_object *request, struct json_object *result, struct err *err);
 
 /* Add a message to the result: a change that was made, or a task that is left for the operator. */
-void configure_done(struct json_object *result, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void configure_log_change(struct json_object *result, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
 void configure_note(struct json_object *result, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Like program_run(), but kills the program after two minutes. `args` is NULL-terminated. */
 int configure_run(const char *const *args, struct err *err);
 /* True if `PROGRAM VERB --quiet WHAT` exits with status 0. */
-bool configure_is(const char *program, const char *verb, const char *what);
+bool configure_query(const char *program, const char *verb, const char *what);
 
 /* ---- AppArmor: the local rules that libvirt's profiles need for a cluster's VMs ---- */
 
@@ -49,7 +50,7 @@ bool apparmor_is_on(void);
 #define PKI_OTHER_CA "other-ca.pem"
 
 /* Gets the directory from which QEMU reads its migration certificates. */
-void pki_qemu_folder(char *out, size_t size);
+void pki_qemu_cert_dir(char *out, size_t size);
 
 /* Replaces this host's certificate if it is invalid, revoked, past half its lifetime, or does not cover
  * this name and these addresses. Signs the new certificate with the host's copy of the CA key. */
@@ -57,11 +58,11 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
               struct err *err);
 /* Stores the space-separated serial numbers of revoked certificates. Does nothing on a host without a
  * cluster certificate. */
-int pki_note_revoked(const char *list, struct err *err);
+int pki_store_revoked(const char *list, struct err *err);
 /* Makes libvirt and QEMU reject the revoked certificates, unless they already do. */
 int pki_refuse_revoked(struct json_object *result, struct err *err);
 /* Starts libvirt's TLS socket if it is inactive. If that is not possible and `trouble` is empty, writes
  * the remedy to `trouble`. */
-void pki_keep_listening(struct json_object *result, char *trouble, size_t size);
+void pki_ensure_tls_socket(struct json_object *result, char *trouble, size_t size);
 
 #endif

@@ -45,7 +45,7 @@ static int systemctl(const char *const *words, struct err *err)
  * client would restart the service immediately, so its other sockets are stopped briefly too. VMs are not
  * affected.
  */
-static int listen_tls(const char *daemon, struct err *err)
+static int start_tls_socket(const char *daemon, struct err *err)
 {
     char service[40], local[40], ro[40], admin[40], tls[40];
     int rc, started;
@@ -56,7 +56,7 @@ static int listen_tls(const char *daemon, struct err *err)
     (void)snprintf(admin, sizeof admin, "%s-admin.socket", daemon);
     (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
     rc = SYSTEMCTL(err, "enable", tls);
-    if (rc != RC_OK || configure_is("systemctl", "is-active", tls)) {
+    if (rc != RC_OK || configure_query("systemctl", "is-active", tls)) {
         return rc;
     }
     rc = SYSTEMCTL(err, "stop", local, service);
@@ -68,11 +68,11 @@ static int listen_tls(const char *daemon, struct err *err)
 
 static const char *tls_daemon(void)
 {
-    return configure_is("systemctl", "is-enabled", "virtproxyd.socket") ? "virtproxyd" : "libvirtd";
+    return configure_query("systemctl", "is-enabled", "virtproxyd.socket") ? "virtproxyd" : "libvirtd";
 }
 
 /* Returns 1 if libvirt is starting, saving or migrating a VM. */
-static int has_jobs(void)
+static int libvirt_has_jobs(void)
 {
     virConnectPtr conn = NULL;
     virDomainPtr *all = NULL;
@@ -93,29 +93,30 @@ static int has_jobs(void)
     return has;
 }
 
-void pki_keep_listening(struct json_object *result, char *trouble, size_t size)
+void pki_ensure_tls_socket(struct json_object *result, char *trouble, size_t size)
 {
     CLEANUP(buf_fini) struct buf unused = BUF_INIT;
     char service[40], tls[40];
     const char *daemon;
 
     if (access("/run/systemd/system", F_OK) != 0 || access(PKI_DIR "/host.pem", F_OK) != 0 ||
-        configure_is("systemctl", "is-active", "libvirtd-tls.socket")) {
+        configure_query("systemctl", "is-active", "libvirtd-tls.socket")) {
         return;
     }
     daemon = tls_daemon();
     (void)snprintf(service, sizeof service, "%s.service", daemon);
     (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
-    if (configure_is("systemctl", "is-active", tls)) {
+    if (configure_query("systemctl", "is-active", tls)) {
         return;
     }
     /* Starting the socket restarts libvirt. Do not do that during a job, or if the operator has disabled
      * the socket or stopped libvirt. */
-    if (configure_is("systemctl", "is-enabled", tls) &&
-        (configure_is("systemctl", "is-failed", tls) || configure_is("systemctl", "is-active", service)) &&
-        bounded_ask(has_jobs, TRY_MS, &unused) == 0 && listen_tls(daemon, NULL) == RC_OK &&
-        configure_is("systemctl", "is-active", tls)) {
-        configure_done(result, "%s was not active, and has been started", tls);
+    if (configure_query("systemctl", "is-enabled", tls) &&
+        (configure_query("systemctl", "is-failed", tls) ||
+         configure_query("systemctl", "is-active", service)) &&
+        bounded_ask(libvirt_has_jobs, TRY_MS, &unused) == 0 && start_tls_socket(daemon, NULL) == RC_OK &&
+        configure_query("systemctl", "is-active", tls)) {
+        configure_log_change(result, "%s was not active, and has been started", tls);
     } else if (trouble[0] == '\0') {
         (void)snprintf(trouble, size,
                        "%s is not active; run on that host (VMs keep running): systemctl stop %s.socket %s; "
@@ -126,7 +127,7 @@ void pki_keep_listening(struct json_object *result, char *trouble, size_t size)
 
 static char tls_uri[300];
 
-static int try_uri(void)
+static int try_tls_uri(void)
 {
     struct err e = ERR_INIT;
     virConnectPtr conn = NULL;
@@ -140,14 +141,14 @@ static int try_uri(void)
 }
 
 /* Tests a TLS connection to the first IP address in the certificate, as the other hosts will connect. */
-static int try_address(const char *cert, struct err *err)
+static int test_tls_connection(const char *cert, struct err *err)
 {
     unsigned char bytes[sizeof(struct in6_addr)];
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
     char name[256];
     int code;
 
-    for (unsigned i = 0; pki_name(cert, i, name); i++) {
+    for (unsigned i = 0; pki_subject_alt_name(cert, i, name); i++) {
         if (inet_pton(AF_INET, name, bytes) == 1 || inet_pton(AF_INET6, name, bytes) == 1) {
             break;
         }
@@ -157,7 +158,7 @@ static int try_address(const char *cert, struct err *err)
     }
     (void)snprintf(tls_uri, sizeof tls_uri,
                    strchr(name, ':') ? "qemu+tls://[%s]/system" : "qemu+tls://%s/system", name);
-    code = bounded_ask(try_uri, TRY_MS, &said);
+    code = bounded_ask(try_tls_uri, TRY_MS, &said);
     buf_u8(&said, 0);
     if (code != 0) {
         (void)err_set(err, RC_FAILED, "cannot connect to libvirt at '%s': %s", tls_uri,
@@ -171,7 +172,7 @@ static int try_address(const char *cert, struct err *err)
  * Makes libvirt listen for TLS, now and after a reboot, and reload its certificates if they have changed.
  * VMs keep running. Then tests the connection. Without systemd, the operator must enable the listener.
  */
-static int tls_serve(const char *cert, bool changed, struct json_object *result, struct err *err)
+static int enable_libvirt_tls(const char *cert, bool changed, struct json_object *result, struct err *err)
 {
     bool systemd = access("/run/systemd/system", F_OK) == 0;
     const char *daemon = systemd ? tls_daemon() : "libvirtd";
@@ -180,16 +181,16 @@ static int tls_serve(const char *cert, bool changed, struct json_object *result,
 
     (void)snprintf(admin, sizeof admin, "%s:///system", daemon);
     (void)snprintf(tls, sizeof tls, "%s-tls.socket", daemon);
-    if (systemd && !configure_is("systemctl", "is-active", tls)) {
-        rc = listen_tls(daemon, err);
+    if (systemd && !configure_query("systemctl", "is-active", tls)) {
+        rc = start_tls_socket(daemon, err);
         if (rc == RC_OK) {
-            configure_done(result, "%s now accepts TLS connections from the other hosts", daemon);
+            configure_log_change(result, "%s now accepts TLS connections from the other hosts", daemon);
         }
     } else if (changed) {
         rc = configure_run(
             (const char *const[]){"virt-admin", "-c", admin, "server-update-tls", daemon, NULL}, err);
     }
-    rc = rc == RC_OK ? try_address(cert, err) : rc;
+    rc = rc == RC_OK ? test_tls_connection(cert, err) : rc;
     if (rc != RC_OK && !systemd) {
         configure_note(result, "libvirtd does not accept TLS connections yet: set listen_tls = 1 in "
                                "/etc/libvirt/libvirtd.conf, and restart libvirtd with --listen");
@@ -204,7 +205,7 @@ enum kind { CA, CERT, KEY };
 
 /* The default paths of libvirt and QEMU; a running libvirtd reloads only these. Each key must follow its
  * certificate in this table. */
-static const struct place {
+static const struct cert_location {
     const char *folder, *file;
     enum pki_part part;
     enum kind kind;
@@ -245,20 +246,21 @@ static bool is_own_key(const char *text, enum pki_part part)
 
 /* True if the file exists and is not from clusterd. *certified carries over whether the previous table
  * entry was an existing certificate. */
-static bool is_foreign(const struct place *p, bool *certified)
+static bool is_foreign_file(const struct cert_location *p, bool *certified)
 {
     char path[256], *text = read_pem(p->folder, p->file);
     bool there, ours;
 
     (void)snprintf(path, sizeof path, "%s/%s", p->folder, p->file);
     there = access(path, F_OK) == 0;
-    ours = p->kind == KEY ? *certified || is_own_key(text, p->part) : text != NULL && pki_is_ours(text);
+    ours = p->kind == KEY ? *certified || is_own_key(text, p->part)
+                          : text != NULL && pki_issued_by_clusterd(text);
     *certified = p->kind == CERT && there;
     free(text);
     return there && !ours;
 }
 
-void pki_qemu_folder(char *out, size_t size)
+void pki_qemu_cert_dir(char *out, size_t size)
 {
     static const char *const keys[] = {"migrate_tls_x509_cert_dir", "default_tls_x509_cert_dir", NULL};
     AUTO_JSON struct json_object *set = json_object_new_object();
@@ -275,23 +277,23 @@ void pki_qemu_folder(char *out, size_t size)
 }
 
 /* Finds the first certificate file or directory that is not from clusterd. Returns false if there is none. */
-static bool find_foreign(char *path, size_t size)
+static bool find_foreign_cert(char *path, size_t size)
 {
     bool certified = false;
 
-    for (const struct place *p = places; p < places + PLACES; p++) {
-        if (is_foreign(p, &certified)) {
+    for (const struct cert_location *p = places; p < places + PLACES; p++) {
+        if (is_foreign_file(p, &certified)) {
             (void)snprintf(path, size, "%s/%s", p->folder, p->file);
             return true;
         }
     }
-    pki_qemu_folder(path, size);
+    pki_qemu_cert_dir(path, size);
     return access(path, F_OK) == 0 && strcmp(path, QEMU_DIR) != 0;
 }
 
 /* Writes the file and sets its mode and group, unless they are already correct. */
-static int put(const char *folder, const char *file, const char *text, mode_t mode, gid_t group,
-               bool *changed, struct err *err)
+static int write_if_changed(const char *folder, const char *file, const char *text, mode_t mode, gid_t group,
+                            bool *changed, struct err *err)
 {
     char *old = read_pem(folder, file), path[256];
     struct stat st;
@@ -340,7 +342,7 @@ static gid_t qemu_group(void)
 
 /* Returns the trusted CA certificates: the cluster's, plus the second one during a CA replacement. The
  * caller owns the result. */
-static char *trusted(const char *ca, enum pki_part part)
+static char *trusted_ca_bundle(const char *ca, enum pki_part part)
 {
     char *other = read_pem(PKI_DIR, OTHER), *own = pki_part(ca, part), *also = NULL, *both = NULL;
 
@@ -354,19 +356,20 @@ static char *trusted(const char *ca, enum pki_part part)
     return own;
 }
 
-static int fill(const struct place *p, const struct pki_pair *ca, const struct pki_pair *host, bool *changed,
-                struct err *err)
+static int install_cert_file(const struct cert_location *p, const struct pki_pair *ca,
+                             const struct pki_pair *host, bool *changed, struct err *err)
 {
     bool qemu = p->part == PKI_QEMU, key = p->kind == KEY;
-    char *text = p->kind == CA ? trusted(ca->cert, p->part) : pki_part(key ? host->key : host->cert, p->part);
+    char *text = p->kind == CA ? trusted_ca_bundle(ca->cert, p->part)
+                               : pki_part(key ? host->key : host->cert, p->part);
     int rc = text == NULL ? err_set(err, RC_BAD_INPUT,
                                     "the certificate or key for %s is missing from the setup request",
                                     qemu ? "QEMU" : "libvirt")
-                          : put(p->folder, p->file, text,
-                                !key   ? 0644
-                                : qemu ? 0640
-                                       : 0600,
-                                key && qemu ? qemu_group() : 0, changed, err);
+                          : write_if_changed(p->folder, p->file, text,
+                                             !key   ? 0644
+                                             : qemu ? 0640
+                                                    : 0600,
+                                             key && qemu ? qemu_group() : 0, changed, err);
 
     free(text);
     return rc;
@@ -377,25 +380,25 @@ static int put_dh_params(bool *changed, struct err *err)
 {
     static const char folder[] = QEMU_DIR, file[] = "dh-params.pem";
     char *old = read_pem(folder, file), *text = old == NULL ? pki_dh_params() : NULL;
-    int rc = text != NULL ? put(folder, file, text, 0644, 0, changed, err) : RC_OK;
+    int rc = text != NULL ? write_if_changed(folder, file, text, 0644, 0, changed, err) : RC_OK;
 
     free(text);
     free(old);
     return rc;
 }
 
-static void read_own(struct pki_pair *host)
+static void read_host_pair(struct pki_pair *host)
 {
     *host = (struct pki_pair){read_pem(PKI_DIR, "host.pem"), read_pem(PKI_DIR, "host.key")};
 }
 
 /* If the announced second CA becomes the cluster's CA, keeps trusting the old one until all hosts have
  * switched. */
-static int swap_authorities(const char *ca, bool *changed, struct err *err)
+static int swap_cas(const char *ca, bool *changed, struct err *err)
 {
     char *own = read_pem(PKI_DIR, "ca.pem"), *other = read_pem(PKI_DIR, OTHER);
     int rc = own != NULL && other != NULL && strcmp(own, ca) != 0 && strcmp(other, ca) == 0
-                 ? put(PKI_DIR, OTHER, own, 0644, 0, changed, err)
+                 ? write_if_changed(PKI_DIR, OTHER, own, 0644, 0, changed, err)
                  : RC_OK;
 
     free(other);
@@ -405,41 +408,42 @@ static int swap_authorities(const char *ca, bool *changed, struct err *err)
 
 /* Installs all files. host.pem is written last, because its presence makes this host use TLS, so libvirt
  * must have loaded the certificate by then. */
-static int install(const struct pki_pair *ca, const struct pki_pair *host, bool fresh, const char *done,
-                   struct json_object *result, struct err *err)
+static int install_all_files(const struct pki_pair *ca, const struct pki_pair *host, bool fresh,
+                             const char *done, struct json_object *result, struct err *err)
 {
     bool changed = fresh;
     int rc = pki_check(ca->cert, host, err);
 
     rc = rc == RC_OK ? files_mkdirs(PKI_DIR, 0700, err) : rc;
-    rc = rc == RC_OK ? swap_authorities(ca->cert, &changed, err) : rc;
-    rc = rc == RC_OK ? put(PKI_DIR, "ca.pem", ca->cert, 0644, 0, &changed, err) : rc;
-    rc = rc == RC_OK && ca->key != NULL ? put(PKI_DIR, "ca.key", ca->key, 0600, 0, &changed, err) : rc;
-    for (const struct place *p = places; p < places + PLACES && rc == RC_OK; p++) {
-        rc = fill(p, ca, host, &changed, err);
+    rc = rc == RC_OK ? swap_cas(ca->cert, &changed, err) : rc;
+    rc = rc == RC_OK ? write_if_changed(PKI_DIR, "ca.pem", ca->cert, 0644, 0, &changed, err) : rc;
+    rc = rc == RC_OK && ca->key != NULL ? write_if_changed(PKI_DIR, "ca.key", ca->key, 0600, 0, &changed, err)
+                                        : rc;
+    for (const struct cert_location *p = places; p < places + PLACES && rc == RC_OK; p++) {
+        rc = install_cert_file(p, ca, host, &changed, err);
     }
     rc = rc == RC_OK ? put_dh_params(&changed, err) : rc;
-    rc = rc == RC_OK ? tls_serve(host->cert, changed, result, err) : rc;
-    rc = rc == RC_OK ? put(PKI_DIR, "host.key", host->key, 0600, 0, &changed, err) : rc;
-    rc = rc == RC_OK ? put(PKI_DIR, "host.pem", host->cert, 0644, 0, &changed, err) : rc;
+    rc = rc == RC_OK ? enable_libvirt_tls(host->cert, changed, result, err) : rc;
+    rc = rc == RC_OK ? write_if_changed(PKI_DIR, "host.key", host->key, 0600, 0, &changed, err) : rc;
+    rc = rc == RC_OK ? write_if_changed(PKI_DIR, "host.pem", host->cert, 0644, 0, &changed, err) : rc;
     if (rc == RC_OK && changed) {
-        configure_done(result, "%s", done);
+        configure_log_change(result, "%s", done);
     }
     return rc;
 }
 
 /* ---- revoked certificates ---- */
 
-int pki_note_revoked(const char *list, struct err *err)
+int pki_store_revoked(const char *list, struct err *err)
 {
     bool changed = false, is = access(PKI_DIR "/host.pem", F_OK) == 0;
 
     return is && (list[0] != '\0' || access(PKI_DIR "/revoked", F_OK) == 0)
-               ? put(PKI_DIR, "revoked", list, 0644, 0, &changed, err)
+               ? write_if_changed(PKI_DIR, "revoked", list, 0644, 0, &changed, err)
                : RC_OK;
 }
 
-static int put_crls(const struct pki_pair *ca, const char *list, bool *changed, struct err *err)
+static int install_crls(const struct pki_pair *ca, const char *list, bool *changed, struct err *err)
 {
     static const char *const places_of[PKI_PARTS][2] = {{"/etc/pki/CA", "cacrl.pem"},
                                                         {QEMU_DIR, "ca-crl.pem"}};
@@ -449,8 +453,9 @@ static int put_crls(const struct pki_pair *ca, const char *list, bool *changed, 
     for (enum pki_part part = 0; part < PKI_PARTS && rc == RC_OK; part++) {
         char *text = pki_part(crl, part);
 
-        rc = text != NULL ? put(places_of[part][0], places_of[part][1], text, 0644, 0, changed, err)
-                          : err_set(err, RC_NO_MEMORY, "out of memory");
+        rc = text != NULL
+                 ? write_if_changed(places_of[part][0], places_of[part][1], text, 0644, 0, changed, err)
+                 : err_set(err, RC_NO_MEMORY, "out of memory");
         free(text);
     }
     free(crl);
@@ -469,11 +474,11 @@ int pki_refuse_revoked(struct json_object *result, struct err *err)
 
     if (has_files && pki_fingerprint(ca.cert, by) && asprintf(&now, "%s %s", by, list) >= 0 &&
         (was == NULL || strcmp(was, now) != 0)) {
-        rc = put_crls(&ca, list, &changed, err);
-        rc = rc == RC_OK ? tls_serve(host, changed, result, err) : rc;
-        rc = rc == RC_OK ? put(PKI_DIR, done, now, 0644, 0, &changed, err) : rc;
+        rc = install_crls(&ca, list, &changed, err);
+        rc = rc == RC_OK ? enable_libvirt_tls(host, changed, result, err) : rc;
+        rc = rc == RC_OK ? write_if_changed(PKI_DIR, done, now, 0644, 0, &changed, err) : rc;
         if (rc == RC_OK) {
-            configure_done(result, "libvirt and QEMU now reject the certificates of removed hosts");
+            configure_log_change(result, "libvirt and QEMU now reject the certificates of removed hosts");
         }
     }
     free(now);
@@ -495,15 +500,15 @@ static bool is_revoked(const char *cert)
     return is;
 }
 
-static bool is_enough(const char *ca, const struct pki_pair *own, const struct pki_pair *offered)
+static bool is_cert_still_usable(const char *ca, const struct pki_pair *own, const struct pki_pair *offered)
 {
     bool is = own->cert != NULL && own->key != NULL && pki_check(ca, own, NULL) == RC_OK &&
-              pki_left(own->cert) >= RENEW_PERCENT && !is_revoked(own->cert);
+              pki_validity_left_percent(own->cert) >= RENEW_PERCENT && !is_revoked(own->cert);
     char name[256], other[256];
 
-    for (unsigned i = 0; is && pki_name(offered->cert, i, name); i++) {
+    for (unsigned i = 0; is && pki_subject_alt_name(offered->cert, i, name); i++) {
         is = false;
-        for (unsigned k = 0; !is && pki_name(own->cert, k, other); k++) {
+        for (unsigned k = 0; !is && pki_subject_alt_name(own->cert, k, other); k++) {
             is = strcmp(name, other) == 0;
         }
     }
@@ -523,7 +528,7 @@ static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered
     bool enough;
     int rc;
 
-    if (find_foreign(path, sizeof path)) {
+    if (find_foreign_cert(path, sizeof path)) {
         configure_note(result,
                        "the cluster's certificates were not installed for libvirt, because '%s' already "
                        "exists and is not from clusterd; for migration, give root passwordless SSH access to "
@@ -531,10 +536,10 @@ static int pki_install(const struct pki_pair *ca, const struct pki_pair *offered
                        path);
         return RC_OK;
     }
-    read_own(&own);
-    enough = is_enough(ca->cert, &own, offered);
-    rc = install(ca, enough ? &own : offered, !enough,
-                 "installed this host's cluster certificate for libvirt and QEMU", result, err);
+    read_host_pair(&own);
+    enough = is_cert_still_usable(ca->cert, &own, offered);
+    rc = install_all_files(ca, enough ? &own : offered, !enough,
+                           "installed this host's cluster certificate for libvirt and QEMU", result, err);
     pki_fini(&own);
     return rc;
 }
@@ -546,16 +551,17 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
                     fresh = {NULL, NULL};
     int rc = RC_OK;
 
-    read_own(&own);
+    read_host_pair(&own);
     if (own.cert != NULL && (ca.cert == NULL || ca.key == NULL)) {
         rc = err_set(err, RC_NOT_FOUND, "'" PKI_DIR "/ca.%s' is missing", ca.cert == NULL ? "pem" : "key");
         err_hint(err, "copy the file from another node of the cluster, and make it readable only by root");
     }
     /* Skip the renewal if the clock is off by years, as after a dead battery, because expiry cannot be
      * judged. */
-    if (rc == RC_OK && own.cert != NULL && pki_left(ca.cert) >= 1 && pki_left(ca.cert) <= 100) {
+    if (rc == RC_OK && own.cert != NULL && pki_validity_left_percent(ca.cert) >= 1 &&
+        pki_validity_left_percent(ca.cert) <= 100) {
         rc = pki_issue(&ca, name, addresses, n, &fresh, err);
-        if (rc == RC_OK && !is_enough(ca.cert, &own, &fresh)) {
+        if (rc == RC_OK && !is_cert_still_usable(ca.cert, &own, &fresh)) {
             rc = pki_install(&ca, &fresh, result, err);
         }
     }
@@ -568,22 +574,22 @@ int pki_renew(const char *name, const char *const *addresses, unsigned n, struct
 /* Trusts the CA `other` in addition to the cluster's. With "", trusts only the cluster's CA again. The
  * second CA's file is then overwritten first and deleted last, so an interrupted run still shows as
  * unfinished. */
-static int trust(const char *other, struct json_object *result, struct err *err)
+static int set_second_ca(const char *other, struct json_object *result, struct err *err)
 {
     struct pki_pair ca = {read_pem(PKI_DIR, "ca.pem"), NULL}, own;
     bool changed = false, one = other[0] == '\0';
     char path[256];
     int rc = RC_OK;
 
-    read_own(&own);
-    if (ca.cert != NULL && own.cert != NULL && own.key != NULL && !find_foreign(path, sizeof path)) {
-        rc = put(PKI_DIR, OTHER, one ? ca.cert : other, 0644, 0, &changed, err);
-        rc = rc == RC_OK
-                 ? install(&ca, &own, false,
-                           one ? "libvirt and QEMU now trust only the current certificate authority (CA)"
-                               : "libvirt and QEMU now also trust the new certificate authority (CA)",
-                           result, err)
-                 : rc;
+    read_host_pair(&own);
+    if (ca.cert != NULL && own.cert != NULL && own.key != NULL && !find_foreign_cert(path, sizeof path)) {
+        rc = write_if_changed(PKI_DIR, OTHER, one ? ca.cert : other, 0644, 0, &changed, err);
+        rc = rc == RC_OK ? install_all_files(
+                               &ca, &own, false,
+                               one ? "libvirt and QEMU now trust only the current certificate authority (CA)"
+                                   : "libvirt and QEMU now also trust the new certificate authority (CA)",
+                               result, err)
+                         : rc;
         rc = rc == RC_OK ? pki_refuse_revoked(result, err) : rc; /* signs the list with the current CA */
         if (rc == RC_OK && one && unlink(PKI_DIR "/" OTHER) != 0) {
             rc = err_set(err, RC_IO, "cannot remove '" PKI_DIR "/" OTHER "': %s", strerror(errno));
@@ -594,7 +600,7 @@ static int trust(const char *other, struct json_object *result, struct err *err)
     return rc;
 }
 
-static char *member(struct json_object *pki, const char *key)
+static char *dup_json_string(struct json_object *pki, const char *key)
 {
     struct json_object *o = NULL;
 
@@ -609,15 +615,15 @@ int configure_pki(struct json_object *request, struct json_object *result, struc
 
     if (json_object_object_get_ex(request, "trust", &other)) {
         return json_object_is_type(other, json_type_string)
-                   ? trust(json_object_get_string(other), result, err)
+                   ? set_second_ca(json_object_get_string(other), result, err)
                    : err_set(err, RC_BAD_INPUT,
                              "invalid setup request: the JSON field 'trust' must be a string");
     }
     if (!json_object_object_get_ex(request, "pki", &pki)) {
         return RC_OK;
     }
-    ca = (struct pki_pair){member(pki, "ca"), member(pki, "ca_key")};
-    host = (struct pki_pair){member(pki, "cert"), member(pki, "key")};
+    ca = (struct pki_pair){dup_json_string(pki, "ca"), dup_json_string(pki, "ca_key")};
+    host = (struct pki_pair){dup_json_string(pki, "cert"), dup_json_string(pki, "key")};
     rc = ca.cert == NULL || host.cert == NULL || host.key == NULL
              ? err_set(err, RC_BAD_INPUT,
                        "invalid setup request: the JSON field 'pki' must contain 'ca', 'cert' and 'key'")

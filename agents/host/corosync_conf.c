@@ -11,18 +11,18 @@
 #define DEPTH_MAX 8
 
 /* The stack of sections that enclose the current line. */
-struct place {
+struct section_stack {
     char section[DEPTH_MAX][32];
     unsigned depth;
 };
 
-static bool is_in(const struct place *p, const char *outer, const char *inner)
+static bool is_in_section(const struct section_stack *p, const char *outer, const char *inner)
 {
     return p->depth == (inner != NULL ? 2 : 1) && strcmp(p->section[0], outer) == 0 &&
            (inner == NULL || strcmp(p->section[1], inner) == 0);
 }
 
-static void node_value(struct corosync_node *n, const char *key, const char *value)
+static void parse_node_value(struct corosync_node *n, const char *key, const char *value)
 {
     unsigned link;
     char rest;
@@ -36,7 +36,7 @@ static void node_value(struct corosync_node *n, const char *key, const char *val
     }
 }
 
-static void totem_value(struct corosync_conf *out, const char *key, const char *value)
+static void parse_totem_value(struct corosync_conf *out, const char *key, const char *value)
 {
     size_t n = strlen(out->ignored);
 
@@ -51,7 +51,7 @@ static void totem_value(struct corosync_conf *out, const char *key, const char *
     }
 }
 
-static void enter(struct place *p, const char *line, struct corosync_conf *out)
+static void enter_section(struct section_stack *p, const char *line, struct corosync_conf *out)
 {
     size_t len = strcspn(line, " \t{");
 
@@ -59,12 +59,12 @@ static void enter(struct place *p, const char *line, struct corosync_conf *out)
         (void)snprintf(p->section[p->depth], sizeof p->section[0], "%.*s", (int)len, line);
     }
     p->depth++;
-    if (is_in(p, "nodelist", "node") && out->nodes < COROSYNC_NODES) {
+    if (is_in_section(p, "nodelist", "node") && out->nodes < COROSYNC_NODES) {
         out->node[out->nodes++] = (struct corosync_node){.id = 0};
     }
 }
 
-static void read_line(struct place *p, char *line, struct corosync_conf *out)
+static void parse_conf_line(struct section_stack *p, char *line, struct corosync_conf *out)
 {
     char *value = strchr(line, ':');
 
@@ -72,24 +72,24 @@ static void read_line(struct place *p, char *line, struct corosync_conf *out)
         return;
     }
     if (strchr(line, '{') != NULL) {
-        enter(p, line, out);
+        enter_section(p, line, out);
     } else if (*line == '}') {
         p->depth -= p->depth > 0;
     } else if (value != NULL) {
         *value++ = '\0';
         line[strcspn(line, " \t")] = '\0';
         value += strspn(value, " \t");
-        if (is_in(p, "totem", NULL)) {
-            totem_value(out, line, value);
-        } else if (is_in(p, "nodelist", "node") && out->nodes > 0) {
-            node_value(&out->node[out->nodes - 1], line, value);
+        if (is_in_section(p, "totem", NULL)) {
+            parse_totem_value(out, line, value);
+        } else if (is_in_section(p, "nodelist", "node") && out->nodes > 0) {
+            parse_node_value(&out->node[out->nodes - 1], line, value);
         }
     }
 }
 
 void corosync_conf_read(const char *text, struct corosync_conf *out)
 {
-    struct place p = {.depth = 0};
+    struct section_stack p = {.depth = 0};
     char line[512];
 
     *out = (struct corosync_conf){.token = 3000, .slope = 650}; /* corosync's defaults */
@@ -101,7 +101,7 @@ void corosync_conf_read(const char *text, struct corosync_conf *out)
         for (size_t n = strlen(line); n > 0 && strchr(" \t\r", line[n - 1]) != NULL; n--) {
             line[n - 1] = '\0';
         }
-        read_line(&p, line, out);
+        parse_conf_line(&p, line, out);
         text += len + (text[len] == '\n');
     }
 }
@@ -132,7 +132,7 @@ static bool is_own_address(const char *text)
     return found;
 }
 
-bool corosync_conf_is_free(const struct corosync_conf *conf)
+bool corosync_conf_is_unclustered(const struct corosync_conf *conf)
 {
     struct utsname host = {.nodename = ""};
     bool here = false, reachable = false;

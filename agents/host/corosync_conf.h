@@ -34,6 +34,6 @@ void corosync_conf_read(const char *text, struct corosync_conf *out);
  * loopback addresses (like the distributions' samples), or does not list this host (as after `node
  * remove`).
  */
-bool corosync_conf_is_free(const struct corosync_conf *conf);
+bool corosync_conf_is_unclustered(const struct corosync_conf *conf);
 
 #endif

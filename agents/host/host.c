@@ -25,10 +25,14 @@ static const struct action {
     int (*run)(struct json_object *request, struct json_object *result, struct err *err);
     short lock; /* F_UNLCK for no lock */
 } actions[] = {
-    {"inspect", inspect, F_RDLCK},           {"probe", probe, F_RDLCK},
-    {"configure", configure, F_WRLCK},       {"issue", issue, F_UNLCK},
-    {"fence-agents", fence_agents, F_UNLCK}, {"ocf-agents", ocf_agents, F_UNLCK},
-    {"site-key", site_key, F_UNLCK},         {"life", life, F_UNLCK},
+    {"inspect", inspect, F_RDLCK},
+    {"probe", probe, F_RDLCK},
+    {"configure", configure, F_WRLCK},
+    {"issue", issue_credentials, F_UNLCK},
+    {"fence-agents", query_fence_agents, F_UNLCK},
+    {"ocf-agents", query_ocf_agents, F_UNLCK},
+    {"site-key", make_site_key, F_UNLCK},
+    {"life", find_signs_of_life, F_UNLCK},
     {"packages", update_packages, F_UNLCK},
 };
 
@@ -52,7 +56,7 @@ static int run_action(const struct action *a, struct json_object *request, struc
     return a->run(request, result, err);
 }
 
-void put_all(struct json_object *o, struct json_object *from)
+void put_all_members(struct json_object *o, struct json_object *from)
 {
     JSON_EACH(from, it)
     {
@@ -94,7 +98,7 @@ static struct json_object *read_request(struct err *err)
     return o;
 }
 
-static int answer(int rc, struct json_object *result, const struct err *err)
+static int print_answer(int rc, struct json_object *result, const struct err *err)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
     AUTO_JSON struct json_object *error = json_object_new_object();
@@ -120,10 +124,10 @@ int main(int argc, char **argv)
     int rc = RC_USAGE;
 
     if (argc == 2 && strcmp(argv[1], "renew") == 0) {
-        return renew();
+        return renew_at_startup();
     }
     if (argc == 2 && strcmp(argv[1], "certificates") == 0) {
-        return keep_certificates();
+        return maintain_certificates();
     }
     if (argc == 2 && (strcmp(argv[1], "check-libvirtd") == 0 || strcmp(argv[1], "restart-libvirtd") == 0)) {
         return check_libvirtd(strcmp(argv[1], "restart-libvirtd") == 0);
@@ -151,5 +155,5 @@ int main(int argc, char **argv)
             json_object_put(request);
         }
     }
-    return answer(rc, result, &err);
+    return print_answer(rc, result, &err);
 }

@@ -32,30 +32,30 @@ int configure(struct json_object *request, struct json_object *result, struct er
  *
  * Without new_key or new_ca, this host's existing corosync key or CA is used.
  */
-int issue(struct json_object *request, struct json_object *result, struct err *err);
+int issue_credentials(struct json_object *request, struct json_object *result, struct err *err);
 /* List or describe agents, as for `clusterctl fence`. The request {} returns {"agents": [NAME…]}, and
  * {"agent": NAME} returns {"metadata": XML} in the OCF format. */
-int fence_agents(struct json_object *request, struct json_object *result, struct err *err);
-int ocf_agents(struct json_object *request, struct json_object *result, struct err *err);
+int query_fence_agents(struct json_object *request, struct json_object *result, struct err *err);
+int query_ocf_agents(struct json_object *request, struct json_object *result, struct err *err);
 /* Returns {"authority": HEX, "secret", "hash": HEX, "firewalls": […]}: the CA fingerprint that identifies
  * this cluster to other sites, and a new secret for pairing with one of them (docs/replicas.md). */
-int site_key(struct json_object *request, struct json_object *result, struct err *err);
+int make_site_key(struct json_object *request, struct json_object *result, struct err *err);
 /*
  * Watches the volumes for a few seconds for signs that absent nodes are alive (A16). Changes nothing.
  * - Request: {"nodes": [NAME…], "volumes": [{"name", "source", "images": [PATH below the source…]}…]}
  * - Result: {"signs": [{"kind": "stamp"|"disk-lock", "node", "volume"} or {"kind": "image-lock", "image",
  *   "volume"}…], "unread": [VOLUME…]}
  */
-int life(struct json_object *request, struct json_object *result, struct err *err);
+int find_signs_of_life(struct json_object *request, struct json_object *result, struct err *err);
 /* `host renew` renews this host's certificate at each start of clusterd. It reads no request and prints
  * messages for the log. Returns the exit status. */
-int renew(void);
+int renew_at_startup(void);
 /*
  * clusterd runs `host certificates` periodically. It renews this host's certificate if that is due, and
  * revokes the serial numbers in the first line of stdin. Like an agent, it prints key-value lines:
  * `serials: …` for this host's serial numbers, and `trouble: …` for the first problem.
  */
-int keep_certificates(void);
+int maintain_certificates(void);
 /*
  * clusterd runs `host check-libvirtd` and `host restart-libvirtd` while it cannot list the VMs. Both print
  * `trouble: …` for the operator, and `libvirtd: VERDICT`:
@@ -76,7 +76,7 @@ int wake_on_lan(void);
  * A topic must not affect any VM or volume. All topics run in parallel, each in a child process with a
  * deadline, so a topic may hang.
  */
-void inspect_processors(struct json_object *request, struct json_object *facts);
+void inspect_cpus(struct json_object *request, struct json_object *facts);
 void inspect_memory(struct json_object *request, struct json_object *facts);
 void inspect_libvirt(struct json_object *request, struct json_object *facts);
 void inspect_certificates(struct json_object *request, struct json_object *facts);
@@ -97,12 +97,13 @@ struct json_object *inspect_exposure(const char *volume);
 bool is_reboot_due(const char *kernel);
 
 /* Copies all members of `from` into `o`. */
-void put_all(struct json_object *o, struct json_object *from);
+void put_all_members(struct json_object *o, struct json_object *from);
 
 /* Lists the active firewalls, out of "firewalld", "ufw", "nftables" and "iptables". */
 struct json_object *network_firewalls(void);
 
-/* Prints the value on standard output, for read_child(), and releases it. Returns the child's exit status. */
+/* Prints the value on standard output, for read_child_json(), and releases it. Returns the child's exit
+ * status. */
 int print_json(struct json_object *value);
 
 #endif

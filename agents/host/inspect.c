@@ -37,13 +37,13 @@ static void put_version(struct json_object *facts, const char *key, const char *
 
 /* Stores the version of the first of these programs that is installed, or "" if it does not answer in
  * time. */
-static void put_program(struct json_object *facts, const char *key, const char *const *programs,
-                        const char *option)
+static void put_program_version(struct json_object *facts, const char *key, const char *const *programs,
+                                const char *option)
 {
     char line[256];
 
     for (size_t i = 0; programs[i] != NULL; i++) {
-        if (read_output((const char *const[]){programs[i], option, NULL}, line, sizeof line)) {
+        if (read_program_line((const char *const[]){programs[i], option, NULL}, line, sizeof line)) {
             put_version(facts, key, line);
             return;
         }
@@ -54,12 +54,13 @@ static void put_program(struct json_object *facts, const char *key, const char *
     }
 }
 
-static void put_qemu(struct json_object *facts, const char *architecture)
+static void put_qemu_version(struct json_object *facts, const char *architecture)
 {
     char name[128];
 
     (void)snprintf(name, sizeof name, "qemu-system-%s", architecture);
-    put_program(facts, "qemu", (const char *const[]){name, "/usr/libexec/qemu-kvm", NULL}, "--version");
+    put_program_version(facts, "qemu", (const char *const[]){name, "/usr/libexec/qemu-kvm", NULL},
+                        "--version");
 }
 
 /* /vmlinuz is a link to the newest installed kernel. */
@@ -117,14 +118,14 @@ static void inspect_system(struct json_object *request, struct json_object *fact
         put_text(facts, "name", u.nodename);
         put_text(facts, "kernel", u.release);
         put_text(facts, "architecture", u.machine);
-        put_qemu(facts, u.machine);
+        put_qemu_version(facts, u.machine);
     }
     put_text(facts, "clusterd", PACKAGE_VERSION);
     put_bool(facts, "root", geteuid() == 0);
     read_settings("/etc/os-release", release, distribution);
     put_json(facts, "distribution", json_object_get(get_json(distribution, release[0])));
-    put_program(facts, "corosync", (const char *const[]){"corosync", NULL}, "-v");
-    put_program(facts, "libvirt", (const char *const[]){"libvirtd", "virtqemud", NULL}, "--version");
+    put_program_version(facts, "corosync", (const char *const[]){"corosync", NULL}, "-v");
+    put_program_version(facts, "libvirt", (const char *const[]){"libvirtd", "virtqemud", NULL}, "--version");
     put_text(facts, "machine_id", read_line("/etc/machine-id", line, sizeof line) ? line : NULL);
     read_units(managers, others);
     put_json(facts, "managers", others);
@@ -198,7 +199,7 @@ static void inspect_clocks(struct json_object *request, struct json_object *fact
 
 #define CLASS "/sys/class/watchdog"
 
-static void put_line(struct json_object *o, const char *directory, const char *key)
+static void put_sysfs_value(struct json_object *o, const char *directory, const char *key)
 {
     char path[600], line[128];
 
@@ -208,7 +209,7 @@ static void put_line(struct json_object *o, const char *directory, const char *k
 
 /* Adds a legacy watchdog. /dev/watchdog is normally an alias of watchdog0, unless a driver outside the
  * watchdog class took the name first. */
-static void add_legacy(struct json_object *devices)
+static void add_legacy_watchdog(struct json_object *devices)
 {
     struct json_object *o;
 
@@ -219,24 +220,24 @@ static void add_legacy(struct json_object *devices)
     put_text(o, "device", "watchdog");
     if (access(WATCHDOG_IPMI_PARAMETERS, F_OK) == 0) {
         put_text(o, "identity", WATCHDOG_IPMI);
-        put_line(o, WATCHDOG_IPMI_PARAMETERS, "timeout");
-        put_line(o, WATCHDOG_IPMI_PARAMETERS, "nowayout");
-        put_line(o, WATCHDOG_IPMI_PARAMETERS, "action");
+        put_sysfs_value(o, WATCHDOG_IPMI_PARAMETERS, "timeout");
+        put_sysfs_value(o, WATCHDOG_IPMI_PARAMETERS, "nowayout");
+        put_sysfs_value(o, WATCHDOG_IPMI_PARAMETERS, "action");
     }
     append_json(devices, o);
 }
 
-static void add_member(struct json_object *devices, const char *name)
+static void add_watchdog_device(struct json_object *devices, const char *name)
 {
     struct json_object *o = json_object_new_object();
     char directory[512];
 
     (void)snprintf(directory, sizeof directory, CLASS "/%s", name);
     put_text(o, "device", name);
-    put_line(o, directory, "identity");
-    put_line(o, directory, "state"); /* "active" if a process feeds it */
-    put_line(o, directory, "timeout");
-    put_line(o, directory, "nowayout");
+    put_sysfs_value(o, directory, "identity");
+    put_sysfs_value(o, directory, "state"); /* "active" if a process feeds it */
+    put_sysfs_value(o, directory, "timeout");
+    put_sysfs_value(o, directory, "nowayout");
     append_json(devices, o);
 }
 
@@ -248,10 +249,10 @@ static void inspect_watchdog(struct json_object *request, struct json_object *fa
     int n = scandir(CLASS, &names, NULL, alphasort);
 
     (void)request;
-    add_legacy(devices);
+    add_legacy_watchdog(devices);
     for (int i = 0; i < n; i++) {
         if (names[i]->d_name[0] != '.') {
-            add_member(devices, names[i]->d_name);
+            add_watchdog_device(devices, names[i]->d_name);
         }
         free(names[i]);
     }
@@ -263,7 +264,7 @@ static void inspect_watchdog(struct json_object *request, struct json_object *fa
 
 /* Lists the mounted network file systems. `cluster setup` suggests these resources when it finishes. */
 
-static void put_folders(struct json_object *facts)
+static void put_network_mounts(struct json_object *facts)
 {
     struct json_object *list = json_object_new_array();
     FILE *f = setmntent("/proc/self/mounts", "r");
@@ -281,13 +282,13 @@ static void put_folders(struct json_object *facts)
 }
 
 /* Stores the IP address that the host's BMC reports. */
-static void put_bmc(struct json_object *facts)
+static void put_bmc_address(struct json_object *facts)
 {
     static const char *const ask[] = {
         "sh", "-c", "[ -e /dev/ipmi0 ] && ipmitool lan print | sed -n 's/^IP Address  *: *//p'", NULL};
     char address[64];
 
-    if (read_output(ask, address, sizeof address) && strspn(address, "0.") < strlen(address)) {
+    if (read_program_line(ask, address, sizeof address) && strspn(address, "0.") < strlen(address)) {
         put_text(facts, "bmc", address);
     }
 }
@@ -311,11 +312,11 @@ static void put_vms(struct json_object *facts)
     put_json(facts, "vms", list);
 }
 
-static void inspect_offers(struct json_object *request, struct json_object *facts)
+static void inspect_usable_resources(struct json_object *request, struct json_object *facts)
 {
     (void)request;
-    put_folders(facts);
-    put_bmc(facts);
+    put_network_mounts(facts);
+    put_bmc_address(facts);
     put_vms(facts);
 }
 
@@ -329,12 +330,12 @@ static const struct topic {
     const char *name;
     void (*look)(struct json_object *request, struct json_object *facts);
 } topics[] = {
-    {"system", inspect_system},       {"processors", inspect_processors},
+    {"system", inspect_system},       {"processors", inspect_cpus},
     {"memory", inspect_memory},       {"libvirt", inspect_libvirt},
     {"watchdog", inspect_watchdog},   {"certificates", inspect_certificates},
     {"names", inspect_names},         {"clocks", inspect_clocks},
     {"network", inspect_network},     {"membership", inspect_membership},
-    {"volumes", inspect_volumes},     {"offers", inspect_offers},
+    {"volumes", inspect_volumes},     {"offers", inspect_usable_resources},
     {"pacemaker", inspect_pacemaker}, {"timing", inspect_timing},
     {"witness", inspect_witness},     {"available", inspect_available},
 };
@@ -351,7 +352,7 @@ static int run_topic(void)
 
     /* Enlarge the pipe, because all topics write simultaneously but are read one after another. */
     (void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, FACTS_BYTES);
-    read_within(PROGRAMS_MS);
+    read_set_time_limit(PROGRAMS_MS);
     topic->look(asked, facts);
     read_put_slow(facts);
     return print_json(facts);
@@ -359,9 +360,9 @@ static int run_topic(void)
 
 /* Reads the facts from a topic's child process. If the child does not answer, the result has only the
  * member "error". */
-static struct json_object *hear(struct bounded_child *child)
+static struct json_object *read_topic_facts(struct bounded_child *child)
 {
-    struct json_object *facts = read_child(child);
+    struct json_object *facts = read_child_json(child);
 
     if (facts == NULL) {
         facts = json_object_new_object();
@@ -371,7 +372,7 @@ static struct json_object *hear(struct bounded_child *child)
 }
 
 /* True if the request's "topics" lists this topic. Without that member, all topics are inspected. */
-static bool is_asked(struct json_object *request, const char *name)
+static bool is_topic_requested(struct json_object *request, const char *name)
 {
     struct json_object *names = get_json(request, "topics");
     bool all = !json_object_is_type(names, json_type_array), found = false;
@@ -391,14 +392,14 @@ int inspect(struct json_object *request, struct json_object *result, struct err 
     asked = request;
     for (size_t i = 0; i < TOPICS; i++) {
         topic = &topics[i];
-        if (is_asked(request, topic->name) && !bounded_begin(&child[i], run_topic, TOPIC_MS)) {
+        if (is_topic_requested(request, topic->name) && !bounded_begin(&child[i], run_topic, TOPIC_MS)) {
             return err_set(err, RC_FAILED, "cannot start a process to inspect %s: %s", topic->name,
                            strerror(errno));
         }
     }
     for (size_t i = 0; i < TOPICS; i++) {
-        if (is_asked(request, topics[i].name)) {
-            put_json(result, topics[i].name, hear(&child[i]));
+        if (is_topic_requested(request, topics[i].name)) {
+            put_json(result, topics[i].name, read_topic_facts(&child[i]));
         }
     }
     return RC_OK;

@@ -26,13 +26,13 @@ struct search {
     struct json_object *found;
 };
 
-static const char *text(struct json_object *o, const char *key)
+static const char *text_or_empty(struct json_object *o, const char *key)
 {
     return get_text(o, key) != NULL ? get_text(o, key) : "";
 }
 
-static struct json_object *add(struct search *s, const char *kind, const char *path, const char *identity,
-                               int64_t size)
+static struct json_object *add_storage(struct search *s, const char *kind, const char *path,
+                                       const char *identity, int64_t size)
 {
     struct json_object *o = json_object_new_object();
     char id[2 * PATH_MAX];
@@ -47,7 +47,7 @@ static struct json_object *add(struct search *s, const char *kind, const char *p
 }
 
 /* True if the cluster uses this path or, with `below`, a path inside it. */
-static bool is_used(const struct search *s, const char *path, bool below)
+static bool is_used_by_cluster(const struct search *s, const char *path, bool below)
 {
     size_t len = strlen(path);
 
@@ -81,7 +81,7 @@ static int print_size(void)
 }
 
 /* Returns the size of a file system, or 0 if its server does not respond. */
-static int64_t size_of(const char *path)
+static int64_t filesystem_size(const char *path)
 {
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     int rc;
@@ -99,11 +99,12 @@ static void find_mounts(struct search *s)
 
     while (in != NULL && (m = getmntent(in)) != NULL) {
         if (netmount_is(m->mnt_type) && strncmp(m->mnt_dir, VOLUMES, strlen(VOLUMES)) != 0 &&
-            !is_used(s, m->mnt_dir, true)) {
+            !is_used_by_cluster(s, m->mnt_dir, true)) {
             /* A cluster file system's device may have another name on each host. */
             const char *identity = m->mnt_fsname[0] == '/' ? m->mnt_type : m->mnt_fsname;
 
-            put_text(add(s, "mount", m->mnt_dir, identity, size_of(m->mnt_dir)), "from", m->mnt_fsname);
+            put_text(add_storage(s, "mount", m->mnt_dir, identity, filesystem_size(m->mnt_dir)), "from",
+                     m->mnt_fsname);
         }
     }
     if (in != NULL) {
@@ -113,7 +114,7 @@ static void find_mounts(struct search *s)
 
 /* ---- block devices and volume groups ---- */
 
-static struct json_object *read_json(const char *const *args)
+static struct json_object *read_program_json(const char *const *args)
 {
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
 
@@ -124,7 +125,8 @@ static struct json_object *read_json(const char *const *args)
 static bool is_busy(const struct search *s, struct json_object *device)
 {
     struct json_object *children = get_json(device, "children");
-    bool busy = get_text(device, "mountpoint") != NULL || is_used(s, text(device, "name"), false);
+    bool busy =
+        get_text(device, "mountpoint") != NULL || is_used_by_cluster(s, text_or_empty(device, "name"), false);
 
     for (size_t i = 0; i < list_length(children); i++) {
         busy = busy || is_busy(s, json_object_array_get_idx(children, i));
@@ -134,7 +136,7 @@ static bool is_busy(const struct search *s, struct json_object *device)
 
 /* Finds unused LVM volume groups. Cloned hosts have local groups with the same UUID, so the disk's WWN is
  * part of the identity. */
-static void find_groups(struct search *s, struct json_object *device, const char *wwn)
+static void find_volume_groups(struct search *s, struct json_object *device, const char *wwn)
 {
     struct json_object *children = get_json(device, "children");
 
@@ -142,35 +144,35 @@ static void find_groups(struct search *s, struct json_object *device, const char
         struct json_object *g = json_object_array_get_idx(s->groups, i);
         char path[PATH_MAX];
 
-        (void)snprintf(path, sizeof path, "/dev/%s", text(g, "vg_name"));
-        if (strcmp(text(g, "pv_name"), text(device, "name")) == 0 && text(g, "vg_systemid")[0] == '\0' &&
-            !is_used(s, path, true)) {
-            (void)add(s, "volume-group", path, wwn, json_object_get_int64(get_json(g, "vg_size")));
+        (void)snprintf(path, sizeof path, "/dev/%s", text_or_empty(g, "vg_name"));
+        if (strcmp(text_or_empty(g, "pv_name"), text_or_empty(device, "name")) == 0 &&
+            text_or_empty(g, "vg_systemid")[0] == '\0' && !is_used_by_cluster(s, path, true)) {
+            (void)add_storage(s, "volume-group", path, wwn, json_object_get_int64(get_json(g, "vg_size")));
         }
     }
     for (size_t i = 0; i < list_length(children); i++) {
-        find_groups(s, json_object_array_get_idx(children, i), wwn);
+        find_volume_groups(s, json_object_array_get_idx(children, i), wwn);
     }
 }
 
 /* Only a disk without partitions or a known signature is offered. */
-static void find_disk(struct search *s, struct json_object *disk, const char *wwn)
+static void add_disk_if_blank(struct search *s, struct json_object *disk, const char *wwn)
 {
     struct json_object *children = get_json(disk, "children"),
                        *first = list_length(children) > 0 ? json_object_array_get_idx(children, 0) : NULL;
-    bool multipath = strcmp(text(first, "type"), "mpath") == 0;
+    bool multipath = strcmp(text_or_empty(first, "type"), "mpath") == 0;
     struct json_object *device = multipath ? first : disk;
     char path[PATH_MAX];
 
     if (list_length(get_json(device, "children")) > 0 || get_text(device, "fstype") != NULL ||
         get_text(device, "pttype") != NULL ||
-        is_used(s, multipath ? "/dev/mapper" : "/dev/disk/by-id", false)) {
+        is_used_by_cluster(s, multipath ? "/dev/mapper" : "/dev/disk/by-id", false)) {
         return;
     }
     (void)snprintf(path, sizeof path, "/dev/disk/by-id/%s-%s", strncmp(wwn, "0x", 2) == 0 ? "wwn" : "nvme",
                    wwn);
-    (void)add(s, "block-device", multipath ? text(device, "name") : path, wwn,
-              json_object_get_int64(get_json(device, "size")));
+    (void)add_storage(s, "block-device", multipath ? text_or_empty(device, "name") : path, wwn,
+                      json_object_get_int64(get_json(device, "size")));
 }
 
 void inspect_available(struct json_object *request, struct json_object *facts)
@@ -190,18 +192,18 @@ void inspect_available(struct json_object *request, struct json_object *facts)
     }
     s.found = json_object_new_array();
     find_mounts(&s);
-    tree = read_json(lsblk);
-    lvm = read_json(vgs);
+    tree = read_program_json(lsblk);
+    lvm = read_program_json(vgs);
     disks = get_json(tree, "blockdevices");
     reports = get_json(lvm, "report");
     s.groups = list_length(reports) > 0 ? get_json(json_object_array_get_idx(reports, 0), "vg") : NULL;
     for (size_t i = 0; i < list_length(disks); i++) {
         struct json_object *disk = json_object_array_get_idx(disks, i);
-        const char *wwn = text(disk, "wwn");
+        const char *wwn = text_or_empty(disk, "wwn");
 
-        if (strcmp(text(disk, "type"), "disk") == 0 && wwn[0] != '\0' && !is_busy(&s, disk)) {
-            find_disk(&s, disk, wwn);
-            find_groups(&s, disk, wwn);
+        if (strcmp(text_or_empty(disk, "type"), "disk") == 0 && wwn[0] != '\0' && !is_busy(&s, disk)) {
+            add_disk_if_blank(&s, disk, wwn);
+            find_volume_groups(&s, disk, wwn);
         }
     }
     put_json(facts, "storage", s.found);

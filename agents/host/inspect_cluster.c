@@ -43,7 +43,7 @@ static void default_interface(char out[IF_NAMESIZE])
     }
 }
 
-static unsigned prefix_of(const struct sockaddr *mask)
+static unsigned netmask_prefix_length(const struct sockaddr *mask)
 {
     const uint8_t *byte =
         mask->sa_family == AF_INET
@@ -82,7 +82,7 @@ static void put_addresses(struct json_object *facts)
         o = json_object_new_object();
         put_text(o, "interface", a->ifa_name);
         put_text(o, "address", text);
-        put_int(o, "prefix", prefix_of(a->ifa_netmask));
+        put_int(o, "prefix", netmask_prefix_length(a->ifa_netmask));
         put_bool(o, "default_route", strcmp(a->ifa_name, gateway) == 0);
         append_json(list, o);
     }
@@ -91,7 +91,7 @@ static void put_addresses(struct json_object *facts)
 }
 
 /* Stores the addresses of the caller's SSH connection. SSH_CONNECTION is "CLIENT PORT SERVER PORT". */
-static void put_connection(struct json_object *facts)
+static void put_ssh_connection(struct json_object *facts)
 {
     const char *connection = getenv("SSH_CONNECTION");
     char from[INET6_ADDRSTRLEN], to[INET6_ADDRSTRLEN];
@@ -104,7 +104,7 @@ static void put_connection(struct json_object *facts)
 
 /* ---- the cluster ---- */
 
-static void put_corosync(struct json_object *facts)
+static void put_corosync_conf(struct json_object *facts)
 {
     struct corosync_conf *conf = malloc(sizeof *conf);
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
@@ -115,7 +115,7 @@ static void put_corosync(struct json_object *facts)
         o = json_object_new_object();
         nodes = json_object_new_array();
         put_text(o, "cluster", conf->cluster);
-        put_bool(o, "free", corosync_conf_is_free(conf));
+        put_bool(o, "free", corosync_conf_is_unclustered(conf));
         put_text(o, "ignored", conf->ignored[0] != '\0' ? conf->ignored : NULL);
         put_int(o, "token_ms", conf->token + (int64_t)conf->slope * (conf->nodes > 2 ? conf->nodes - 2 : 0));
         for (unsigned i = 0; i < conf->nodes; i++) {
@@ -152,7 +152,7 @@ static void put_digest(struct json_object *facts, const char *key, const char *p
 }
 
 /* Stores the name of the cluster that this host's CA belongs to. */
-static void put_authority(struct json_object *facts)
+static void put_ca_cluster_name(struct json_object *facts)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     gnutls_x509_crt_t ca = NULL;
@@ -171,7 +171,7 @@ static void put_authority(struct json_object *facts)
 }
 
 /* Stores the ID of the cluster whose journal this host has, from the newer slot of clusterd.mark. */
-static void put_journal(struct json_object *facts)
+static void put_journal_cluster_id(struct json_object *facts)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     uint64_t newest = 0;
@@ -203,14 +203,14 @@ void inspect_membership(struct json_object *request, struct json_object *facts)
 {
     (void)request;
     put_addresses(facts);
-    put_connection(facts);
-    put_corosync(facts);
+    put_ssh_connection(facts);
+    put_corosync_conf(facts);
     put_digest(facts, "key", COROSYNC_KEY);
     put_digest(facts, "ca", PKI_DIR "/ca.pem");
-    put_authority(facts);
+    put_ca_cluster_name(facts);
     put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
     put_bool(facts, "other_ca", access(PKI_DIR "/" PKI_OTHER_CA, F_OK) == 0);
-    put_journal(facts);
+    put_journal_cluster_id(facts);
     put_bool(facts, "systemd", access("/run/systemd/system", F_OK) == 0);
 }
 
@@ -243,7 +243,7 @@ static bool pacemaker_runs(void)
     return found;
 }
 
-static void put_ids(xmlNode *n, struct json_object *ids)
+static void collect_resource_ids(xmlNode *n, struct json_object *ids)
 {
     for (; n != NULL; n = n->next) {
         xmlChar *id = n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, (const xmlChar *)"primitive")
@@ -255,7 +255,7 @@ static void put_ids(xmlNode *n, struct json_object *ids)
         }
         xmlFree(id);
         if (n->type == XML_ELEMENT_NODE) {
-            put_ids(n->children, ids);
+            collect_resource_ids(n->children, ids);
         }
     }
 }
@@ -277,8 +277,8 @@ static void put_resources(struct json_object *facts)
     if (doc != NULL) {
         struct json_object *ids = json_object_new_array();
 
-        put_ids(xml_child(xml_child(xmlDocGetRootElement(doc), "configuration", false), "resources", false),
-                ids);
+        collect_resource_ids(
+            xml_child(xml_child(xmlDocGetRootElement(doc), "configuration", false), "resources", false), ids);
         put_json(facts, "resources", ids);
     }
     xmlFreeDoc(doc);
@@ -298,7 +298,7 @@ void inspect_pacemaker(struct json_object *request, struct json_object *facts)
 
 /* Stores a timeout that the running corosync uses. clusterd's own timeouts come from its settings file. */
 
-static void put_running(struct json_object *facts, cmap_handle_t h, const char *key, const char *name)
+static void put_cmap_timeout(struct json_object *facts, cmap_handle_t h, const char *key, const char *name)
 {
     uint32_t ms;
 
@@ -307,7 +307,7 @@ static void put_running(struct json_object *facts, cmap_handle_t h, const char *
     }
 }
 
-static bool has_text(cmap_handle_t h, const char *key, const char *wanted)
+static bool cmap_has_string(cmap_handle_t h, const char *key, const char *wanted)
 {
     AUTO_FREE char *text = NULL;
 
@@ -325,13 +325,13 @@ static void put_link_timeout(struct json_object *facts, cmap_handle_t h)
         uint32_t ms = 0;
 
         (void)snprintf(key, sizeof key, "nodelist.node.0.ring%u_addr", i);
-        if (has_text(h, key, NULL)) {
+        if (cmap_has_string(h, key, NULL)) {
             links++;
             (void)snprintf(key, sizeof key, "runtime.config.totem.interface.%u.knet_ping_timeout", i);
             longest = cmap_get_uint32(h, key, &ms) == CS_OK && ms > longest ? ms : longest;
         }
     }
-    if (links > 1 && !has_text(h, "totem.link_mode", "active")) {
+    if (links > 1 && !cmap_has_string(h, "totem.link_mode", "active")) {
         put_int(facts, "link_timeout_ms", longest);
     }
 }
@@ -344,10 +344,10 @@ void inspect_timing(struct json_object *request, struct json_object *facts)
     (void)request;
     read_clusterd_settings(own, facts);
     if (cmap_initialize(&h) == CS_OK) {
-        put_running(facts, h, "token_ms", "runtime.config.totem.token");
-        put_running(facts, h, "consensus_ms", "runtime.config.totem.consensus");
-        put_running(facts, h, "join_ms", "runtime.config.totem.join");
-        put_running(facts, h, "send_join_ms", "runtime.config.totem.send_join");
+        put_cmap_timeout(facts, h, "token_ms", "runtime.config.totem.token");
+        put_cmap_timeout(facts, h, "consensus_ms", "runtime.config.totem.consensus");
+        put_cmap_timeout(facts, h, "join_ms", "runtime.config.totem.join");
+        put_cmap_timeout(facts, h, "send_join_ms", "runtime.config.totem.send_join");
         put_link_timeout(facts, h);
         (void)cmap_finalize(h);
     }

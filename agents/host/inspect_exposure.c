@@ -35,7 +35,7 @@ static bool is_trusted(const char *name)
     return found;
 }
 
-static bool has_other_members(gid_t gid)
+static bool has_untrusted_members(gid_t gid)
 {
     const struct group *g = getgrgid(gid);
     bool others = g != NULL && !is_trusted(g->gr_name);
@@ -47,7 +47,7 @@ static bool has_other_members(gid_t gid)
 }
 
 /* Returns why an untrusted user has this permission, "owner" or "mode", or NULL if none has it. */
-static const char *granted(const struct stat *st, mode_t other_bit)
+static const char *exposure_cause(const struct stat *st, mode_t other_bit)
 {
     const struct passwd *owner = getpwuid(st->st_uid);
 
@@ -55,12 +55,12 @@ static const char *granted(const struct stat *st, mode_t other_bit)
         return "owner";
     }
     return (st->st_mode & other_bit) != 0 ||
-                   ((st->st_mode & other_bit << 3) != 0 && has_other_members(st->st_gid))
+                   ((st->st_mode & other_bit << 3) != 0 && has_untrusted_members(st->st_gid))
                ? "mode"
                : NULL;
 }
 
-static void count(const char *why, const char *path, uid_t owner)
+static void count_exposed_file(const char *why, const char *path, uid_t owner)
 {
     struct json_object *found = get_json(walk.facts, why);
 
@@ -75,7 +75,7 @@ static void count(const char *why, const char *path, uid_t owner)
 
 /* Skips hidden directories, which hold clusterd's own files and NAS snapshots. Also skips installation
  * media, which are public. */
-static int visit(const char *path, const struct stat *st, int type, struct FTW *at)
+static int visit_volume_entry(const char *path, const struct stat *st, int type, struct FTW *at)
 {
     const char *suffix = strrchr(path + at->base, '.'), *why;
     bool hidden = at->level > 0 && path[at->base] == '.';
@@ -84,11 +84,11 @@ static int visit(const char *path, const struct stat *st, int type, struct FTW *
         return FTW_STOP;
     }
     if (type == FTW_D) {
-        return hidden || granted(st, S_IXOTH) == NULL ? FTW_SKIP_SUBTREE : FTW_CONTINUE;
+        return hidden || exposure_cause(st, S_IXOTH) == NULL ? FTW_SKIP_SUBTREE : FTW_CONTINUE;
     }
     if (type == FTW_F && !hidden && S_ISREG(st->st_mode) && st->st_size >= IMAGE_MIN &&
-        (suffix == NULL || strcasecmp(suffix, ".iso") != 0) && (why = granted(st, S_IROTH)) != NULL) {
-        count(why, path, st->st_uid);
+        (suffix == NULL || strcasecmp(suffix, ".iso") != 0) && (why = exposure_cause(st, S_IROTH)) != NULL) {
+        count_exposed_file(why, path, st->st_uid);
     }
     return FTW_CONTINUE;
 }
@@ -102,6 +102,6 @@ struct json_object *inspect_exposure(const char *volume)
     walk.facts = json_object_new_object();
     walk.settings = settings;
     walk.until_us = monotonic_us() + WALK_US;
-    (void)nftw(volume, visit, OPEN_MAX_DIRS, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
+    (void)nftw(volume, visit_volume_entry, OPEN_MAX_DIRS, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
     return walk.facts;
 }

@@ -34,7 +34,7 @@
 #define LIBVIRT_MS 11000
 
 /* Gets the text of the first element with this name, or "". Relies on libvirt's XML being well-formed. */
-static void element(const char *xml, const char *name, char *out, size_t size)
+static void first_element_text(const char *xml, const char *name, char *out, size_t size)
 {
     char tag[64];
     const char *at;
@@ -52,11 +52,11 @@ static void put_capabilities(virConnectPtr conn, struct json_object *o)
     const char *security = xml != NULL ? strstr(xml, "<secmodel>") : NULL;
 
     if (xml != NULL) {
-        element(xml, "uuid", text, sizeof text);
+        first_element_text(xml, "uuid", text, sizeof text);
         put_text(o, "uuid", text);
     }
     if (security != NULL) {
-        element(security, "model", text, sizeof text); /* the first model confines QEMU */
+        first_element_text(security, "model", text, sizeof text); /* the first model confines QEMU */
         put_text(o, "security", text);
     }
 }
@@ -90,7 +90,7 @@ static void put_networks(virConnectPtr conn, struct json_object *o)
     put_json(o, "networks", names);
 }
 
-static int ask_libvirt(void)
+static int query_libvirt(void)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
     virConnectPtr conn;
@@ -109,19 +109,19 @@ static int ask_libvirt(void)
 }
 
 /* Adds the results of the child process that queried libvirt to the facts. */
-static void put_daemon(struct json_object *facts, struct bounded_child *child)
+static void put_libvirt_results(struct json_object *facts, struct bounded_child *child)
 {
-    AUTO_JSON struct json_object *o = read_child(child);
+    AUTO_JSON struct json_object *o = read_child_json(child);
 
     if (o == NULL) {
         put_text(facts, "refuses", "libvirt is not responding");
         return;
     }
-    put_all(facts, o);
+    put_all_members(facts, o);
 }
 
 /* Stores QEMU's user name and UID. That user owns the open images, and other hosts see only the UID. */
-static void put_user(struct json_object *facts, struct json_object *qemu)
+static void put_qemu_user(struct json_object *facts, struct json_object *qemu)
 {
     static const char *const users[] = {"libvirt-qemu", "qemu"};
     const char *set = get_text(qemu, "user");
@@ -151,7 +151,7 @@ static const char *swtpm_status(void)
 }
 
 /* Reports whether UEFI firmware and swtpm are installed. */
-static void put_programs(struct json_object *facts)
+static void put_firmware_support(struct json_object *facts)
 {
     static const char *const folders[] = {"/usr/share/qemu/firmware", "/etc/qemu/firmware"};
     bool has = false;
@@ -169,7 +169,7 @@ static void put_programs(struct json_object *facts)
 }
 
 /* Lists the missing AppArmor rules, each as "FILE: RULE". */
-static void put_rules(struct json_object *facts)
+static void put_missing_apparmor_rules(struct json_object *facts)
 {
     struct json_object *lacks = json_object_new_array();
 
@@ -202,7 +202,7 @@ static bool is_hook_unread(struct json_object *services)
             "systemctl", "show", "--value", "--property=ExecMainStartTimestampMonotonic", daemons[i], NULL};
         struct json_object *active = get_json(get_json(services, daemons[i]), "active");
         long long since = active != NULL && strcmp(json_object_get_string(active), "active") == 0 &&
-                                  read_output(args, line, sizeof line)
+                                  read_program_line(args, line, sizeof line)
                               ? strtoll(line, NULL, 10) / 1000000
                               : 0;
 
@@ -233,7 +233,7 @@ void inspect_libvirt(struct json_object *request, struct json_object *facts)
     struct json_object *qemu = json_object_new_object(), *services = json_object_new_object(),
                        *daemon = json_object_new_object();
     struct bounded_child child;
-    bool is_asked = bounded_begin(&child, ask_libvirt, LIBVIRT_MS); /* in a child, because it may hang */
+    bool is_asked = bounded_begin(&child, query_libvirt, LIBVIRT_MS); /* in a child, because it may hang */
 
     (void)request;
     read_settings("/etc/libvirt/qemu.conf", of_qemu, qemu);
@@ -243,13 +243,13 @@ void inspect_libvirt(struct json_object *request, struct json_object *facts)
     put_json(facts, "qemu", qemu);
     put_json(facts, "daemon", daemon);
     put_json(facts, "units", services);
-    put_user(facts, qemu);
-    put_programs(facts);
-    put_rules(facts);
+    put_qemu_user(facts, qemu);
+    put_firmware_support(facts);
+    put_missing_apparmor_rules(facts);
     put_bool(facts, "certificate", access(PKI_DIR "/host.pem", F_OK) == 0);
     put_bool(facts, "hook_unread", is_hook_unread(services));
     if (is_asked) {
-        put_daemon(facts, &child);
+        put_libvirt_results(facts, &child);
     } else {
         put_text(facts, "refuses", "cannot start a process to query libvirt");
     }
@@ -281,7 +281,7 @@ static void put_meminfo(struct json_object *facts)
     }
 }
 
-static int64_t of_pages(const char *folder, const char *file)
+static int64_t read_hugepages_value(const char *folder, const char *file)
 {
     char path[512];
 
@@ -298,12 +298,13 @@ static void put_hugepages(struct json_object *facts)
     long long kib;
 
     while (dir != NULL && (d = readdir(dir)) != NULL) {
-        if (sscanf(d->d_name, "hugepages-%lldkB", &kib) == 1 && of_pages(d->d_name, "nr_hugepages") > 0) {
+        if (sscanf(d->d_name, "hugepages-%lldkB", &kib) == 1 &&
+            read_hugepages_value(d->d_name, "nr_hugepages") > 0) {
             struct json_object *o = json_object_new_object();
 
             put_int(o, "size", kib * 1024);
-            put_int(o, "pages", of_pages(d->d_name, "nr_hugepages"));
-            put_int(o, "free", of_pages(d->d_name, "free_hugepages"));
+            put_int(o, "pages", read_hugepages_value(d->d_name, "nr_hugepages"));
+            put_int(o, "free", read_hugepages_value(d->d_name, "free_hugepages"));
             append_json(all, o);
         }
     }
@@ -311,7 +312,7 @@ static void put_hugepages(struct json_object *facts)
 }
 
 /* Writes and syncs block number `place`. Returns the time taken in µs, or -1 on failure. */
-static int64_t write_block(int fd, size_t place)
+static int64_t time_block_write(int fd, size_t place)
 {
     static const char block[4096];
     struct timespec from, to;
@@ -326,7 +327,7 @@ static int64_t write_block(int fd, size_t place)
 
 /* Returns the median time of several synced writes in µs, or -1 if unknown. O_TMPFILE leaves no file
  * behind. */
-static int64_t sync_time(const char *folder)
+static int64_t median_sync_us(const char *folder)
 {
     AUTO_CLOSE int fd = open(folder, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     int64_t took[SYNCS];
@@ -335,14 +336,14 @@ static int64_t sync_time(const char *folder)
         return -1;
     }
     for (size_t i = 0; i < SYNCS; i++) {
-        took[i] = write_block(fd, i);
+        took[i] = time_block_write(fd, i);
     }
     qsort(took, SYNCS, sizeof *took, compare_int64);
     return took[0] < 0 ? -1 : took[SYNCS / 2];
 }
 
 /* Stores the free space and sync time of the file system that holds, or will hold, the journal. */
-static void put_disk(struct json_object *facts)
+static void put_journal_disk(struct json_object *facts)
 {
     const char *folder = access("/var/lib/clusterd", F_OK) == 0 ? "/var/lib/clusterd" : "/var/lib";
     struct statvfs v;
@@ -350,11 +351,11 @@ static void put_disk(struct json_object *facts)
     if (statvfs(folder, &v) == 0) {
         put_int(facts, "state_free", (int64_t)(v.f_bavail * v.f_frsize));
     }
-    put_int(facts, "state_sync_us", sync_time(folder));
+    put_int(facts, "state_sync_us", median_sync_us(folder));
 }
 
 /* Stores the ECC memory error counts since boot. They are 0 on a host without EDAC. */
-static void put_errors(struct json_object *facts)
+static void put_memory_errors(struct json_object *facts)
 {
     static const char *const keys[] = {"ce_count", "ue_count"}, *const names[] = {"corrected", "uncorrected"};
     char path[128];
@@ -372,14 +373,14 @@ static void put_errors(struct json_object *facts)
 }
 
 /* Stores the limits of machine.slice, which contains all VMs. Each is a number or "infinity". */
-static void put_slice(struct json_object *facts)
+static void put_machine_slice_limits(struct json_object *facts)
 {
     static const char *const properties[] = {"MemoryMax", "TasksMax"};
     char property[32], line[64];
 
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++) {
         (void)snprintf(property, sizeof property, "--property=%s", properties[i]);
-        if (read_output(
+        if (read_program_line(
                 (const char *const[]){"systemctl", "show", "--value", property, "machine.slice", NULL}, line,
                 sizeof line)) {
             put_text(facts, properties[i], line);
@@ -395,9 +396,9 @@ void inspect_memory(struct json_object *request, struct json_object *facts)
     put_meminfo(facts);
     read_clusterd_settings(keys, facts);
     put_hugepages(facts);
-    put_disk(facts);
-    put_errors(facts);
-    put_slice(facts);
+    put_journal_disk(facts);
+    put_memory_errors(facts);
+    put_machine_slice_limits(facts);
     put_int(facts, "overcommit", read_number("/proc/sys/vm/overcommit_memory"));
     put_int(facts, "aio_used", read_number("/proc/sys/fs/aio-nr"));
     put_int(facts, "aio_max", read_number("/proc/sys/fs/aio-max-nr"));
@@ -421,7 +422,7 @@ static int kvm_fail(const char *what)
 #define TSS_AT  0xfffbd000
 
 /* Loads a page with one `hlt` instruction, which the vCPU runs in its initial real mode. */
-static int give_code(int vm, int cpu)
+static int load_test_code(int vm, int cpu)
 {
     void *page = mmap(NULL, CODE_AT, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     struct kvm_userspace_memory_region memory = {.guest_phys_addr = CODE_AT, .memory_size = CODE_AT};
@@ -449,7 +450,7 @@ static int run_guest(int kvm, int vm, int cpu)
     const struct kvm_run *state =
         size > 0 ? mmap(NULL, (size_t)size, PROT_READ | PROT_WRITE, MAP_SHARED, cpu, 0) : MAP_FAILED;
 
-    if (state == MAP_FAILED || give_code(vm, cpu) < 0 || ioctl(cpu, KVM_RUN, 0) < 0) {
+    if (state == MAP_FAILED || load_test_code(vm, cpu) < 0 || ioctl(cpu, KVM_RUN, 0) < 0) {
         return kvm_fail("cannot run a test VM");
     }
     if (state->exit_reason != KVM_EXIT_HLT) {
@@ -472,7 +473,7 @@ static int run_guest(int kvm, int vm, int cpu)
 
 #endif
 
-static int try_guest(void)
+static int run_test_vm(void)
 {
     int kvm = open("/dev/kvm", O_RDWR | O_CLOEXEC), vm, cpu;
 
@@ -486,10 +487,10 @@ static int try_guest(void)
 
 /* Runs one instruction in a test VM, for at most 9 s. Writes "works", "absent", "hangs" or an error
  * message. */
-static void kvm_try(char *out, size_t size)
+static void test_kvm(char *out, size_t size)
 {
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
-    int status = bounded_ask(try_guest, TRY_MS, &said);
+    int status = bounded_ask(run_test_vm, TRY_MS, &said);
 
     buf_u8(&said, '\0');
     (void)snprintf(out, size, "%s",
@@ -540,7 +541,7 @@ static struct json_object *machine_types(virConnectPtr conn)
     return list;
 }
 
-static int ask_cpu_models(void)
+static int query_cpu_models(void)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
     struct models models = {.found = json_object_new_object()};
@@ -595,7 +596,7 @@ static void put_cpuinfo(struct json_object *facts)
     }
 }
 
-void inspect_processors(struct json_object *request, struct json_object *facts)
+void inspect_cpus(struct json_object *request, struct json_object *facts)
 {
     struct bounded_child child;
     bool begun;
@@ -605,9 +606,9 @@ void inspect_processors(struct json_object *request, struct json_object *facts)
     (void)request;
     put_cpuinfo(facts);
     put_int(facts, "cpus", sysconf(_SC_NPROCESSORS_ONLN));
-    kvm_try(kvm, sizeof kvm);
+    test_kvm(kvm, sizeof kvm);
     put_text(facts, "kvm", kvm);
     has_kvm = strcmp(kvm, "works") == 0;
-    begun = bounded_begin(&child, ask_cpu_models, until - ocf_now_ms());
-    put_json(facts, "guests", begun ? read_child(&child) : NULL);
+    begun = bounded_begin(&child, query_cpu_models, until - ocf_now_ms());
+    put_json(facts, "guests", begun ? read_child_json(&child) : NULL);
 }

@@ -22,7 +22,7 @@
 #define LOOPBACK      "0100007F" /* 127.0.0.1, as /proc/net/udp writes it */
 
 /* True for a host-only bridge, whose only ports belong to VMs and containers. */
-static bool is_inner(const char *interface)
+static bool is_host_only_bridge(const char *interface)
 {
     static const char *const guests[] = {"vnet", "tap", "veth", "macvtap"};
     char path[64 + IF_NAMESIZE];
@@ -43,7 +43,7 @@ static bool is_inner(const char *interface)
     return dir != NULL && inner;
 }
 
-static int64_t read_of(const char *interface, const char *what)
+static int64_t read_interface_number(const char *interface, const char *what)
 {
     char path[64 + IF_NAMESIZE];
 
@@ -52,7 +52,7 @@ static int64_t read_of(const char *interface, const char *what)
 }
 
 /* Returns the 4 or 16 bytes of an IP address, or NULL for another address family. */
-static uint8_t *bits(struct sockaddr *a, size_t *len)
+static uint8_t *address_bytes(struct sockaddr *a, size_t *len)
 {
     if (a != NULL && a->sa_family == AF_INET) {
         *len = sizeof(struct in_addr);
@@ -66,7 +66,7 @@ static uint8_t *bits(struct sockaddr *a, size_t *len)
 }
 
 /* True for a loopback or link-local address. */
-static bool is_local(const uint8_t *a, size_t len)
+static bool is_loopback_or_link_local(const uint8_t *a, size_t len)
 {
     return len == sizeof(struct in_addr) ? a[0] == 127 || (a[0] == 169 && a[1] == 254)
                                          : (a[0] == 0xfe && (a[1] & 0xc0) == 0x80) || a[0] == 0;
@@ -76,12 +76,12 @@ static void put_address(struct json_object *list, const struct ifaddrs *i)
 {
     char address[INET6_ADDRSTRLEN], network[INET6_ADDRSTRLEN], text[INET6_ADDRSTRLEN + 8];
     size_t len = 0, mask_len = 0;
-    const uint8_t *own = bits(i->ifa_addr, &len), *mask = bits(i->ifa_netmask, &mask_len);
+    const uint8_t *own = address_bytes(i->ifa_addr, &len), *mask = address_bytes(i->ifa_netmask, &mask_len);
     uint8_t net[sizeof(struct in6_addr)];
     struct json_object *o;
     unsigned prefix = 0;
 
-    if (own == NULL || mask == NULL || mask_len != len || is_local(own, len) ||
+    if (own == NULL || mask == NULL || mask_len != len || is_loopback_or_link_local(own, len) ||
         (i->ifa_flags & IFF_UP) == 0 || netlink_is_floating(i)) {
         return;
     }
@@ -96,13 +96,13 @@ static void put_address(struct json_object *list, const struct ifaddrs *i)
     put_text(o, "interface", i->ifa_name);
     put_text(o, "address", address);
     put_text(o, "network", text);
-    put_int(o, "mtu", read_of(i->ifa_name, "mtu"));
-    put_int(o, "speed", read_of(i->ifa_name, "speed")); /* in Mbit/s, or -1 if unknown */
-    put_bool(o, "inner", is_inner(i->ifa_name));
+    put_int(o, "mtu", read_interface_number(i->ifa_name, "mtu"));
+    put_int(o, "speed", read_interface_number(i->ifa_name, "speed")); /* in Mbit/s, or -1 if unknown */
+    put_bool(o, "inner", is_host_only_bridge(i->ifa_name));
     append_json(list, o);
 }
 
-static struct json_object *bridges(void)
+static struct json_object *list_bridges(void)
 {
     struct json_object *list = json_object_new_array();
     struct if_nameindex *all = if_nameindex();
@@ -110,7 +110,7 @@ static struct json_object *bridges(void)
 
     for (struct if_nameindex *i = all; i != NULL && i->if_index != 0; i++) {
         (void)snprintf(path, sizeof path, "/sys/class/net/%s/bridge", i->if_name);
-        if (access(path, F_OK) == 0 && !is_inner(i->if_name)) {
+        if (access(path, F_OK) == 0 && !is_host_only_bridge(i->if_name)) {
             append_text(list, i->if_name);
         }
     }
@@ -119,7 +119,7 @@ static struct json_object *bridges(void)
 }
 
 /* True if a socket is bound to corosync's port on an address other than 127.0.0.1. */
-static bool port_in_use(const char *path)
+static bool is_corosync_port_bound(const char *path)
 {
     char line[512], address[64];
     AUTO_FCLOSE FILE *f = fopen(path, "re");
@@ -135,7 +135,7 @@ static bool port_in_use(const char *path)
 
 /* ---- firewalls ---- */
 
-static const char *text(struct json_object *o, const char *key)
+static const char *text_or_empty(struct json_object *o, const char *key)
 {
     const char *s = get_text(o, key);
 
@@ -144,13 +144,13 @@ static const char *text(struct json_object *o, const char *key)
 
 static bool in_table(struct json_object *o, struct json_object *table)
 {
-    return o != NULL && strcmp(text(o, "table"), text(table, "name")) == 0 &&
-           strcmp(text(o, "family"), text(table, "family")) == 0;
+    return o != NULL && strcmp(text_or_empty(o, "table"), text_or_empty(table, "name")) == 0 &&
+           strcmp(text_or_empty(o, "family"), text_or_empty(table, "family")) == 0;
 }
 
 /* True for a chain that filters forwarded traffic, like those of libvirt and Docker. Such a chain blocks
  * nothing that is addressed to this host. */
-static bool is_for_guests(const char *chain)
+static bool is_forwarding_chain(const char *chain)
 {
     static const char *const chains[] = {"forward", "LIBVIRT_", "DOCKER"};
 
@@ -162,9 +162,10 @@ static bool is_for_guests(const char *chain)
     return false;
 }
 
-static bool refuses(struct json_object *rule)
+static bool rule_blocks_traffic(struct json_object *rule)
 {
-    struct json_object *all = is_for_guests(text(rule, "chain")) ? NULL : get_json(rule, "expr");
+    struct json_object *all =
+        is_forwarding_chain(text_or_empty(rule, "chain")) ? NULL : get_json(rule, "expr");
 
     for (size_t i = 0; i < list_length(all); i++) {
         struct json_object *e = json_object_array_get_idx(all, i);
@@ -177,7 +178,7 @@ static bool refuses(struct json_object *rule)
 }
 
 /* Returns the firewall that created this nftables table, or NULL if the table blocks no incoming traffic. */
-static const char *owner(struct json_object *ruleset, struct json_object *table)
+static const char *firewall_of_table(struct json_object *ruleset, struct json_object *table)
 {
     bool input = false, refused = false, ufw = false, old = false;
 
@@ -185,24 +186,25 @@ static const char *owner(struct json_object *ruleset, struct json_object *table)
         struct json_object *o = json_object_array_get_idx(ruleset, i), *chain = get_json(o, "chain");
 
         if (in_table(chain, table)) {
-            bool here = strcmp(text(chain, "hook"), "input") == 0;
+            bool here = strcmp(text_or_empty(chain, "hook"), "input") == 0;
 
             input = input || here;
-            refused = refused || (here && strcmp(text(chain, "policy"), "drop") == 0);
-            ufw = ufw || strncmp(text(chain, "name"), "ufw-", 4) == 0 ||
-                  strncmp(text(chain, "name"), "ufw6-", 5) == 0;
-            old = old || strcmp(text(chain, "name"), "INPUT") == 0;
+            refused = refused || (here && strcmp(text_or_empty(chain, "policy"), "drop") == 0);
+            ufw = ufw || strncmp(text_or_empty(chain, "name"), "ufw-", 4) == 0 ||
+                  strncmp(text_or_empty(chain, "name"), "ufw6-", 5) == 0;
+            old = old || strcmp(text_or_empty(chain, "name"), "INPUT") == 0;
         }
-        refused = refused || (in_table(get_json(o, "rule"), table) && refuses(get_json(o, "rule")));
+        refused =
+            refused || (in_table(get_json(o, "rule"), table) && rule_blocks_traffic(get_json(o, "rule")));
     }
-    return !input || !refused                              ? NULL
-           : strcmp(text(table, "name"), "firewalld") == 0 ? "firewalld"
-           : ufw                                           ? "ufw"
-           : old                                           ? "iptables"
-                                                           : "nftables";
+    return !input || !refused                                       ? NULL
+           : strcmp(text_or_empty(table, "name"), "firewalld") == 0 ? "firewalld"
+           : ufw                                                    ? "ufw"
+           : old                                                    ? "iptables"
+                                                                    : "nftables";
 }
 
-static void put_once(struct json_object *list, const char *name)
+static void append_unique(struct json_object *list, const char *name)
 {
     for (size_t i = 0; i < json_object_array_length(list); i++) {
         if (strcmp(text_at(list, i), name) == 0) {
@@ -213,7 +215,7 @@ static void put_once(struct json_object *list, const char *name)
 }
 
 /* Adds "ufw" or "iptables" to `found` if the rules that `program` prints block incoming traffic. */
-static void ask_iptables(struct json_object *found, const char *program)
+static void check_iptables(struct json_object *found, const char *program)
 {
     const char *const save[] = {program, "-t", "filter", NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
@@ -223,7 +225,7 @@ static void ask_iptables(struct json_object *found, const char *program)
     if (read_program(save, &out)) {
         for (char *line = strtok_r((char *)out.data, "\n", &rest); line != NULL;
              line = strtok_r(NULL, "\n", &rest)) {
-            bool rule = strncmp(line, "-A ", 3) == 0 && !is_for_guests(line + 3);
+            bool rule = strncmp(line, "-A ", 3) == 0 && !is_forwarding_chain(line + 3);
 
             refused = refused || strncmp(line, ":INPUT DROP", 11) == 0 ||
                       (rule && (strstr(line, "-j DROP") != NULL || strstr(line, "-j REJECT") != NULL));
@@ -231,7 +233,7 @@ static void ask_iptables(struct json_object *found, const char *program)
         }
     }
     if (refused) {
-        put_once(found, ufw ? "ufw" : "iptables");
+        append_unique(found, ufw ? "ufw" : "iptables");
     }
 }
 
@@ -246,20 +248,20 @@ struct json_object *network_firewalls(void)
     if (read_program(list, &out)) {
         answer = json_tokener_parse((const char *)out.data);
     } else {
-        ask_iptables(found, "iptables-save");
+        check_iptables(found, "iptables-save");
     }
     ruleset = get_json(answer, "nftables");
     for (size_t i = 0; i < list_length(ruleset); i++) {
         struct json_object *table = get_json(json_object_array_get_idx(ruleset, i), "table");
-        const char *name = table != NULL ? owner(ruleset, table) : NULL;
+        const char *name = table != NULL ? firewall_of_table(ruleset, table) : NULL;
 
         if (name != NULL) {
-            put_once(found, name);
+            append_unique(found, name);
         }
     }
     /* Query legacy iptables only if its tables exist, because the query would create them. */
     if (read_line("/proc/net/ip_tables_names", old, sizeof old)) {
-        ask_iptables(found, "iptables-legacy-save");
+        check_iptables(found, "iptables-legacy-save");
     }
     return found;
 }
@@ -294,8 +296,8 @@ static bool is_member(cmap_handle_t h, uint32_t id)
            strcmp(status, "joined") == 0;
 }
 
-static void put_stat(struct json_object *o, const struct maps *m, uint32_t id, unsigned link,
-                     const char *name, const char *stat)
+static void put_link_stat(struct json_object *o, const struct maps *m, uint32_t id, unsigned link,
+                          const char *name, const char *stat)
 {
     uint32_t n;
 
@@ -304,7 +306,8 @@ static void put_stat(struct json_object *o, const struct maps *m, uint32_t id, u
     }
 }
 
-static struct json_object *describe(const struct maps *m, uint32_t id, unsigned link, const char *address)
+static struct json_object *describe_link(const struct maps *m, uint32_t id, unsigned link,
+                                         const char *address)
 {
     struct json_object *o = json_object_new_object();
     uint8_t connected;
@@ -317,15 +320,16 @@ static struct json_object *describe(const struct maps *m, uint32_t id, unsigned 
     } else {
         put_bool(o, "connected", is_member(m->settings, id));
     }
-    put_stat(o, m, id, link, "latency_us", "latency_ave");
-    put_stat(o, m, id, link, "worst_us", "latency_max");
-    put_stat(o, m, id, link, "mtu", "mtu");
-    put_stat(o, m, id, link, "downs", "down_count");
+    put_link_stat(o, m, id, link, "latency_us", "latency_ave");
+    put_link_stat(o, m, id, link, "worst_us", "latency_max");
+    put_link_stat(o, m, id, link, "mtu", "mtu");
+    put_link_stat(o, m, id, link, "downs", "down_count");
     return o;
 }
 
 /* Adds all links of the node at index `place` in corosync's node list. */
-static void put_node(struct json_object *list, const struct maps *m, unsigned place, uint32_t id, bool here)
+static void put_node_links(struct json_object *list, const struct maps *m, unsigned place, uint32_t id,
+                           bool here)
 {
     AUTO_FREE char *name = NULL;
 
@@ -338,7 +342,7 @@ static void put_node(struct json_object *list, const struct maps *m, unsigned pl
             CS_OK) {
             continue;
         }
-        o = describe(m, id, link, address);
+        o = describe_link(m, id, link, address);
         put_text(o, "node", name != NULL ? name : address);
         put_bool(o, "here", here);
         append_json(list, o);
@@ -360,7 +364,7 @@ static struct json_object *network_links(void)
         (void)cmap_get_uint32(m.settings, "nodelist.local_node_pos", &here);
         for (unsigned i = 0; i < COROSYNC_NODES; i++) {
             if (cmap_get_uint32(m.settings, cmap_key("nodelist.node.%u.nodeid", i), &id) == CS_OK) {
-                put_node(list, &m, i, id, i == here);
+                put_node_links(list, &m, i, id, i == here);
             }
         }
         (void)cmap_finalize(m.stats);
@@ -374,7 +378,7 @@ static struct json_object *network_links(void)
 void inspect_network(struct json_object *request, struct json_object *facts)
 {
     struct json_object *addresses = json_object_new_array();
-    bool corosync = port_in_use("/proc/net/udp") || port_in_use("/proc/net/udp6");
+    bool corosync = is_corosync_port_bound("/proc/net/udp") || is_corosync_port_bound("/proc/net/udp6");
     struct ifaddrs *all = NULL;
 
     (void)request;
@@ -383,7 +387,7 @@ void inspect_network(struct json_object *request, struct json_object *facts)
     }
     freeifaddrs(all);
     put_json(facts, "addresses", addresses);
-    put_json(facts, "bridges", bridges());
+    put_json(facts, "bridges", list_bridges());
     put_bool(facts, "corosync", corosync);
     put_json(facts, "firewalls", network_firewalls());
     /* Ignore a corosync that listens only on 127.0.0.1, as with Debian's sample configuration. */

@@ -44,7 +44,7 @@
 #define WRITE_BYTES 4096
 #define STAMP_MAX   400
 
-struct look {
+struct mount_inspection {
     struct json_object *facts; /* of a mount; borrowed */
     struct bounded_child child;
     bool begun;
@@ -184,7 +184,7 @@ static int inspect_device_source(void)
 
 /* ---- inspecting all mounts ---- */
 
-static void begin_inspection(struct look *l)
+static void begin_inspection(struct mount_inspection *l)
 {
     const char *source = get_text(l->facts, "source");
 
@@ -197,18 +197,18 @@ static void begin_inspection(struct look *l)
                              LOOK_MS);
 }
 
-static void end_inspection(struct look *l)
+static void end_inspection(struct mount_inspection *l)
 {
-    AUTO_JSON struct json_object *said = l->begun ? read_child(&l->child) : NULL;
+    AUTO_JSON struct json_object *said = l->begun ? read_child_json(&l->child) : NULL;
 
     if (said == NULL) {
         put_text(l->facts, "error", "the storage is not responding");
     } else {
-        put_all(l->facts, said);
+        put_all_members(l->facts, said);
     }
 }
 
-static struct json_object *entry(const struct mntent *m)
+static struct json_object *describe_mount(const struct mntent *m)
 {
     struct json_object *o = json_object_new_object();
 
@@ -220,7 +220,7 @@ static struct json_object *entry(const struct mntent *m)
 }
 
 /* Lists the shared storage in a mount table. With `volumes`, also lists all cluster volumes. */
-static struct json_object *read_table(const char *file, bool volumes)
+static struct json_object *read_mount_table(const char *file, bool volumes)
 {
     struct json_object *list = json_object_new_array();
     FILE *in = setmntent(file, "re");
@@ -228,7 +228,7 @@ static struct json_object *read_table(const char *file, bool volumes)
 
     while (in != NULL && (m = getmntent(in)) != NULL && json_object_array_length(list) < MOUNTS_MAX) {
         if (netmount_is(m->mnt_type) || (volumes && strncmp(m->mnt_dir, VOLUMES, strlen(VOLUMES)) == 0)) {
-            append_json(list, entry(m));
+            append_json(list, describe_mount(m));
         }
     }
     if (in != NULL) {
@@ -237,7 +237,7 @@ static struct json_object *read_table(const char *file, bool volumes)
     return list;
 }
 
-static void look_at_folder(const char *path, struct json_object *facts);
+static void describe_directory_mount(const char *path, struct json_object *facts);
 
 /* Returns the request's "sources", [{"path": the volume's path, "source", "directory": BOOL}…], with mount
  * details added. */
@@ -251,7 +251,7 @@ static struct json_object *read_sources(struct json_object *request)
 
         if (source != NULL && get_text(one, "path") != NULL) {
             if (get_bool(one, "directory")) {
-                look_at_folder(source, one);
+                describe_directory_mount(source, one);
                 put_int(one, "lease_s", netmount_lease(source));
             }
             append_json(list, json_object_get(one));
@@ -262,8 +262,9 @@ static struct json_object *read_sources(struct json_object *request)
 
 void inspect_volumes(struct json_object *request, struct json_object *facts)
 {
-    struct json_object *mounts = read_table("/proc/self/mounts", true), *sources = read_sources(request);
-    struct look l[2 * MOUNTS_MAX];
+    struct json_object *mounts = read_mount_table("/proc/self/mounts", true),
+                       *sources = read_sources(request);
+    struct mount_inspection l[2 * MOUNTS_MAX];
     size_t mounted = list_length(mounts), n = mounted + list_length(sources);
 
     for (size_t i = 0; i < n; i++) {
@@ -280,7 +281,7 @@ void inspect_volumes(struct json_object *request, struct json_object *facts)
     }
     put_json(facts, "mounts", mounts);
     put_json(facts, "sources", sources);
-    put_json(facts, "fstab", read_table("/etc/fstab", false));
+    put_json(facts, "fstab", read_mount_table("/etc/fstab", false));
 }
 
 /* ---- the disk witness ---- */
@@ -294,7 +295,7 @@ void inspect_volumes(struct json_object *request, struct json_object *facts)
 /* ---- a witness on a block device ---- */
 
 /* Stores a unique ID of the disk or, for a partition, of its parent disk. */
-static void put_identity(struct json_object *facts, const char *sys)
+static void put_disk_id(struct json_object *facts, const char *sys)
 {
     static const char *const files[] = {"device/wwid",    "wwid",    "dm/uuid",
                                         "../device/wwid", "../wwid", "device/serial"};
@@ -309,7 +310,7 @@ static void put_identity(struct json_object *facts, const char *sys)
     }
 }
 
-static void look_at_device(const struct stat *st, struct json_object *facts)
+static void describe_block_device(const struct stat *st, struct json_object *facts)
 {
     char sys[64], path[PATH_MAX], target[PATH_MAX];
     ssize_t n;
@@ -322,13 +323,13 @@ static void look_at_device(const struct stat *st, struct json_object *facts)
     }
     (void)snprintf(path, sizeof path, "%s/size", sys);
     put_int(facts, "size", read_number(path) * 512);
-    put_identity(facts, sys);
+    put_disk_id(facts, sys);
 }
 
 /* ---- a witness in a directory ---- */
 
 /* True if the server address in the mount options ("…,addr=10.0.0.2") belongs to this host. */
-static bool is_own_address(const char *options)
+static bool is_served_by_this_host(const char *options)
 {
     const char *addr = strstr(options, ",addr=");
     char text[INET6_ADDRSTRLEN] = "", own[INET6_ADDRSTRLEN];
@@ -357,7 +358,7 @@ static bool is_own_address(const char *options)
 }
 
 /* Describes the mount that contains `path`. Of several mounts on one directory, the last one counts. */
-static void look_at_folder(const char *path, struct json_object *facts)
+static void describe_directory_mount(const char *path, struct json_object *facts)
 {
     FILE *in = setmntent("/proc/self/mounts", "re");
     size_t best = 0;
@@ -374,7 +375,7 @@ static void look_at_folder(const char *path, struct json_object *facts)
         put_text(facts, "from", m->mnt_fsname);
         put_text(facts, "options", m->mnt_opts);
         put_bool(facts, "network", netmount_is(m->mnt_type));
-        put_bool(facts, "own", is_own_address(m->mnt_opts));
+        put_bool(facts, "own", is_served_by_this_host(m->mnt_opts));
     }
     if (in != NULL) {
         (void)endmntent(in);
@@ -390,13 +391,13 @@ void inspect_witness(struct json_object *request, struct json_object *facts)
         return;
     }
     if (strncmp(path, "/dev/", 5) != 0) {
-        look_at_folder(path, facts);
+        describe_directory_mount(path, facts);
     } else if (stat(path, &st) < 0) {
         put_text(facts, "missing", strerror(errno));
     } else if (!S_ISBLK(st.st_mode)) {
         put_text(facts, "missing", "not a block device");
     } else {
-        look_at_device(&st, facts);
+        describe_block_device(&st, facts);
     }
 }
 
@@ -417,37 +418,37 @@ struct stamp {
 /* Inherited by the child process that watches a volume. */
 static struct json_object *nodes, *volume;
 
-static const char *text(struct json_object *o)
+static const char *string_or_empty(struct json_object *o)
 {
     return json_object_is_type(o, json_type_string) ? json_object_get_string(o) : "";
 }
 
-static const char *of_volume(const char *key)
+static const char *volume_field(const char *key)
 {
-    return text(get_json(volume, key));
+    return string_or_empty(get_json(volume, key));
 }
 
-static void add_sign(struct json_object *signs, const char *kind, const char *key, const char *what)
+static void add_sign_of_life(struct json_object *signs, const char *kind, const char *key, const char *what)
 {
     struct json_object *o = json_object_new_object();
 
     put_text(o, "kind", kind);
     put_text(o, key, what);
-    put_text(o, "volume", of_volume("name"));
+    put_text(o, "volume", volume_field("name"));
     append_json(signs, o);
 }
 
 /* Stops at the first locked image. A lock does not name its holder, so further locks add no information. */
-static void check_images(struct json_object *signs)
+static void check_image_locks(struct json_object *signs)
 {
     struct json_object *images = get_json(volume, "images");
     char path[2 * PATH_MAX];
 
     for (size_t i = 0; i < list_length(images); i++) {
-        (void)snprintf(path, sizeof path, "%s%s", of_volume("source"),
-                       text(json_object_array_get_idx(images, i)));
+        (void)snprintf(path, sizeof path, "%s%s", volume_field("source"),
+                       string_or_empty(json_object_array_get_idx(images, i)));
         if (imagelock_is_written(path) == 1) {
-            add_sign(signs, "image-lock", "image", path);
+            add_sign_of_life(signs, "image-lock", "image", path);
             return;
         }
     }
@@ -463,16 +464,16 @@ static void check_stamp(const char *node, struct stamp *s, struct json_object *s
     char path[2 * PATH_MAX], now[STAMP_MAX] = "";
     AUTO_CLOSE int fd = -1;
 
-    (void)snprintf(path, sizeof path, "%s/.clusterd/%s.stamp", of_volume("source"), node);
+    (void)snprintf(path, sizeof path, "%s/.clusterd/%s.stamp", volume_field("source"), node);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0) {
         return;
     }
     if (read(fd, now, sizeof now - 1) > 0 && s->text[0] != '\0' && strcmp(now, s->text) != 0) {
-        add_sign(signs, "stamp", "node", node);
+        add_sign_of_life(signs, "stamp", "node", node);
         s->alive = true;
     } else if (s->text[0] == '\0' && imagelock_is_used(path) == 1) {
-        add_sign(signs, "disk-lock", "node", node);
+        add_sign_of_life(signs, "disk-lock", "node", node);
         s->alive = true;
     } else if (s->text[0] == '\0') {
         memcpy(s->text, now, sizeof now);
@@ -480,7 +481,7 @@ static void check_stamp(const char *node, struct stamp *s, struct json_object *s
 }
 
 /* Watches one volume, in a child process. Fails if the storage is not mounted. */
-static int watch(void)
+static int watch_volume(void)
 {
     static struct stamp stamp[NODES];
     struct json_object *signs;
@@ -488,7 +489,7 @@ static int watch(void)
     long until = ocf_now_ms() + WATCH_MS;
     char directory[PATH_MAX + 16];
 
-    (void)snprintf(directory, sizeof directory, "%s/.clusterd", of_volume("source"));
+    (void)snprintf(directory, sizeof directory, "%s/.clusterd", volume_field("source"));
     if (access(directory, R_OK | X_OK) != 0) {
         return 1;
     }
@@ -496,17 +497,17 @@ static int watch(void)
     while (silent > 0 && ocf_now_ms() < until) {
         for (size_t i = 0; i < n; i++) {
             if (!stamp[i].alive) {
-                check_stamp(text(json_object_array_get_idx(nodes, i)), &stamp[i], signs);
+                check_stamp(string_or_empty(json_object_array_get_idx(nodes, i)), &stamp[i], signs);
                 silent -= stamp[i].alive;
             }
         }
         (void)poll(NULL, 0, POLL_MS);
     }
-    check_images(signs);
+    check_image_locks(signs);
     return print_json(signs);
 }
 
-int life(struct json_object *request, struct json_object *result, struct err *err)
+int find_signs_of_life(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct json_object *volumes = get_json(request, "volumes"), *signs, *unread;
     size_t n = list_length(volumes);
@@ -521,16 +522,16 @@ int life(struct json_object *request, struct json_object *result, struct err *er
     nodes = get_json(request, "nodes");
     for (size_t i = 0; i < n; i++) {
         volume = json_object_array_get_idx(volumes, i);
-        run[i].begun = bounded_begin(&run[i].child, watch, VOLUME_MS);
+        run[i].begun = bounded_begin(&run[i].child, watch_volume, VOLUME_MS);
     }
     signs = json_object_new_array();
     unread = json_object_new_array();
     for (size_t i = 0; i < n; i++) {
-        AUTO_JSON struct json_object *found = run[i].begun ? read_child(&run[i].child) : NULL;
+        AUTO_JSON struct json_object *found = run[i].begun ? read_child_json(&run[i].child) : NULL;
 
         volume = json_object_array_get_idx(volumes, i);
         if (found == NULL) {
-            append_text(unread, of_volume("name"));
+            append_text(unread, volume_field("name"));
         }
         for (size_t k = 0; k < list_length(found); k++) {
             append_json(signs, json_object_get(json_object_array_get_idx(found, k)));

@@ -35,8 +35,8 @@ struct daemon {
     pid_t pid; /* 0 if it is not running */
 };
 
-static int say(const char *verdict, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static int say(const char *verdict, const char *fmt, ...)
+static int print_verdict(const char *verdict, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static int print_verdict(const char *verdict, const char *fmt, ...)
 {
     char text[360];
     va_list ap;
@@ -52,7 +52,7 @@ static int say(const char *verdict, const char *fmt, ...)
 
 /* Makes the same first request as the VM inventory. It needs a worker thread of the daemon, but no reply
  * from QEMU. */
-static int list_states(void)
+static int query_domain_states(void)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
     virDomainStatsRecordPtr *records = NULL;
@@ -71,7 +71,7 @@ static bool responds_within(long ms)
     for (long until = ocf_now_ms() + ms; ms > 0; ms = until - ocf_now_ms()) {
         CLEANUP(buf_fini) struct buf unused = BUF_INIT;
 
-        if (bounded_ask(list_states, ms, &unused) == 0) {
+        if (bounded_ask(query_domain_states, ms, &unused) == 0) {
             return true;
         }
         ocf_sleep_ms(RETRY_MS);
@@ -149,7 +149,7 @@ static bool family_has_thread_in(pid_t pid, const char *states)
 }
 
 /* Uninterruptible sleep, as on hung storage. */
-static bool family_waits_in_kernel(pid_t pid)
+static bool tree_waits_in_kernel(pid_t pid)
 {
     return family_has_thread_in(pid, "D");
 }
@@ -187,12 +187,12 @@ static bool is_slow(pid_t pid)
 }
 
 /* Checks only QEMU's main thread, which serves the monitor. The other threads routinely wait for disks. */
-static bool monitor_waits(pid_t pid)
+static bool is_monitor_blocked(pid_t pid)
 {
     return process_state(pid) == 'D' || is_stopped(pid);
 }
 
-static bool stays(bool (*is_so)(pid_t pid), pid_t pid)
+static bool holds_in_all_samples(bool (*is_so)(pid_t pid), pid_t pid)
 {
     for (int i = 0; i < SAMPLES; i++) {
         if (!is_so(pid)) {
@@ -209,7 +209,7 @@ static bool find_stuck_qemu(struct qemu *out)
     int n = qemu_scan(&all);
 
     for (int i = 0; i < n; i++) {
-        if (stays(monitor_waits, all[i].pid)) {
+        if (holds_in_all_samples(is_monitor_blocked, all[i].pid)) {
             *out = all[i];
             return true;
         }
@@ -217,13 +217,13 @@ static bool find_stuck_qemu(struct qemu *out)
     return false;
 }
 
-static bool service_has(const struct daemon *d, const char *property, const char *value)
+static bool service_property_is(const struct daemon *d, const char *property, const char *value)
 {
     const char *const args[] = {"systemctl", "show", "--value", "--property", property, d->service, NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     size_t len = strlen(value);
 
-    return d->systemd && program_read(args, &out, NULL) == RC_OK && out.len == len + 1 &&
+    return d->systemd && program_capture_output(args, &out, NULL) == RC_OK && out.len == len + 1 &&
            memcmp(out.data, value, len) == 0;
 }
 
@@ -231,15 +231,15 @@ static bool service_has(const struct daemon *d, const char *property, const char
  * times out. */
 static bool has_crashed(const struct daemon *d)
 {
-    return service_has(d, "ActiveState", "failed") && !service_has(d, "Result", "timeout");
+    return service_property_is(d, "ActiveState", "failed") && !service_property_is(d, "Result", "timeout");
 }
 
 /* True if a restart cannot help or is not wanted; `why` receives the reason. */
-static bool is_left_alone(const struct daemon *d, char *why, size_t size)
+static bool should_skip_restart(const struct daemon *d, char *why, size_t size)
 {
     struct qemu q;
 
-    if (service_has(d, "ActiveState", "deactivating")) {
+    if (service_property_is(d, "ActiveState", "deactivating")) {
         (void)snprintf(why, size, "systemd is stopping %s", d->name);
         return true;
     }
@@ -253,7 +253,7 @@ static bool is_left_alone(const struct daemon *d, char *why, size_t size)
     }
     if (process_state(d->pid) == 't') {
         (void)snprintf(why, size, "%s is stopped by a debugger", d->name);
-    } else if (stays(family_waits_in_kernel, d->pid)) {
+    } else if (holds_in_all_samples(tree_waits_in_kernel, d->pid)) {
         (void)snprintf(why, size,
                        "%s is blocked in the kernel, probably by hung storage, so a restart would not help",
                        d->name);
@@ -293,7 +293,7 @@ static void find_daemon(struct daemon *d)
 {
     d->systemd = access("/run/systemd/system", F_OK) == 0;
     d->name = find_pid("virtqemud") != 0 || (d->systemd && find_pid("libvirtd") == 0 &&
-                                             configure_is("systemctl", "is-enabled", "virtqemud.socket"))
+                                             configure_query("systemctl", "is-enabled", "virtqemud.socket"))
                   ? "virtqemud"
                   : "libvirtd";
     d->pid = find_pid(d->name);
@@ -302,7 +302,7 @@ static void find_daemon(struct daemon *d)
 
 /* Uses SIGKILL, because a hung daemon does not handle SIGTERM. Without systemd, a supervisor must start
  * the daemon again. */
-static int restart(const struct daemon *d, struct err *err)
+static int restart_daemon(const struct daemon *d, struct err *err)
 {
     AUTO_CLOSE int pidfd = d->pid != 0 ? bounded_pidfd(d->pid) : -1;
     char socket[32];
@@ -327,21 +327,21 @@ int check_libvirtd(bool may_restart)
     char why[320];
 
     if (responds_within(ANSWER_MS)) {
-        return say("ok", "%s", "");
+        return print_verdict("ok", "%s", "");
     }
     find_daemon(&d);
-    if (is_left_alone(&d, why, sizeof why)) {
-        return say("left", "%s", why);
+    if (should_skip_restart(&d, why, sizeof why)) {
+        return print_verdict("left", "%s", why);
     }
     if (!may_restart) {
-        return say("hung", "%s", "");
+        return print_verdict("hung", "%s", "");
     }
-    if (restart(&d, &err) != RC_OK) {
-        return say("failed", "%s is hung and could not be restarted: %.250s", d.name, err.msg);
+    if (restart_daemon(&d, &err) != RC_OK) {
+        return print_verdict("failed", "%s is hung and could not be restarted: %.250s", d.name, err.msg);
     }
     if (!responds_within(START_MS)) {
-        return say("failed", "%s was restarted, but did not respond within %s", d.name,
-                   duration_text(START_MS).text);
+        return print_verdict("failed", "%s was restarted, but did not respond within %s", d.name,
+                             duration_text(START_MS).text);
     }
-    return say("restarted", "%s did not respond and was restarted; the VMs kept running", d.name);
+    return print_verdict("restarted", "%s did not respond and was restarted; the VMs kept running", d.name);
 }

@@ -18,7 +18,7 @@
 #define ETH_P_WAKE 0x0842
 #define REPEATS    16 /* copies of the MAC address in a magic packet */
 
-static int fail(const char *why)
+static int fail_with_reason(const char *why)
 {
     (void)fprintf(stderr, "ocf-exit-reason:%s\n", why);
     return 1;
@@ -30,11 +30,11 @@ int power_off(void)
     static const char *const args[] = {"systemctl", "--no-block", "poweroff", NULL};
     struct err err = ERR_INIT;
 
-    return program_run(args, &err) == RC_OK ? 0 : fail(err.msg);
+    return program_run(args, &err) == RC_OK ? 0 : fail_with_reason(err.msg);
 }
 
 /* Sends only on interfaces with an IP address, which excludes those of VMs. */
-static bool send_on(int fd, const struct ifaddrs *interface, const void *packet, size_t len)
+static bool broadcast_on_interface(int fd, const struct ifaddrs *interface, const void *packet, size_t len)
 {
     const unsigned wanted = IFF_UP | IFF_BROADCAST;
     struct sockaddr_ll to = {
@@ -59,19 +59,19 @@ int wake_on_lan(void)
     bool sent = false;
 
     if (fd < 0 || getifaddrs(&all) != 0) {
-        return fail(strerror(errno));
+        return fail_with_reason(strerror(errno));
     }
     if (fgets(text, sizeof text, stdin) == NULL || ether_aton_r(text, &mac) == NULL) {
         freeifaddrs(all);
-        return fail("the standard input is not a MAC address");
+        return fail_with_reason("the standard input is not a MAC address");
     }
     memset(packet, 0xff, ETH_ALEN);
     for (size_t i = 1; i <= REPEATS; i++) {
         memcpy(packet + i * ETH_ALEN, &mac, ETH_ALEN);
     }
     for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
-        sent = send_on(fd, one, packet, sizeof packet) || sent;
+        sent = broadcast_on_interface(fd, one, packet, sizeof packet) || sent;
     }
     freeifaddrs(all);
-    return sent ? 0 : fail("no network interface could send the packet");
+    return sent ? 0 : fail_with_reason("no network interface could send the packet");
 }

@@ -58,7 +58,7 @@ struct names {
     int n;
 };
 
-static struct names *names_look_up(struct json_object *peers)
+static struct names *start_name_lookups(struct json_object *peers)
 {
     static const struct addrinfo how = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     static struct names names_of_peers;
@@ -80,7 +80,7 @@ static struct names *names_look_up(struct json_object *peers)
     return all;
 }
 
-static struct json_object *addresses_of(const struct addrinfo *a)
+static struct json_object *format_addresses(const struct addrinfo *a)
 {
     struct json_object *list = json_object_new_array();
     char text[ADDRESS];
@@ -93,7 +93,7 @@ static struct json_object *addresses_of(const struct addrinfo *a)
     return list;
 }
 
-static struct json_object *names_found(struct names *all, int64_t until_ms)
+static struct json_object *collect_name_lookups(struct names *all, int64_t until_ms)
 {
     struct json_object *list = json_object_new_array();
 
@@ -111,7 +111,7 @@ static struct json_object *names_found(struct names *all, int64_t until_ms)
         put_text(o, "name", all->ask[i].ar_name);
         switch (gai_error(all->list[i])) {
         case 0:
-            put_json(o, "addresses", addresses_of(all->ask[i].ar_result));
+            put_json(o, "addresses", format_addresses(all->ask[i].ar_result));
             freeaddrinfo(all->ask[i].ar_result);
             break;
         case EAI_INPROGRESS:
@@ -127,23 +127,23 @@ static struct json_object *names_found(struct names *all, int64_t until_ms)
 
 /* ---- the listener, which answers the other hosts ---- */
 
-#define OWN     64 /* maximum local addresses; the peers choose which to test */
-#define DOORS   (OWN * PROBE_PORTS)
-#define GUESTS  (PROBE_PEERS * PROBE_ADDRESSES)
-#define BACKLOG 64
-#define TURN_MS 100 /* poll interval for noticing that this host has finished */
+#define OWN              64 /* maximum local addresses; the peers choose which to test */
+#define LISTEN_SOCKETS   (OWN * PROBE_PORTS)
+#define PEER_CONNECTIONS (PROBE_PEERS * PROBE_ADDRESSES)
+#define BACKLOG          64
+#define TURN_MS          100 /* poll interval for noticing that this host has finished */
 
 /* fd[] holds the listening sockets (`doors`), followed by the peers' control connections (`guests`). */
 struct listener {
     const struct probe *p;
-    struct pollfd fd[DOORS + GUESTS];
-    enum probe_port port[DOORS];
-    union address from[GUESTS];
+    struct pollfd fd[LISTEN_SOCKETS + PEER_CONNECTIONS];
+    enum probe_port port[LISTEN_SOCKETS];
+    union address from[PEER_CONNECTIONS];
     unsigned doors, guests;
     bool *left; /* owned; per path, true if its peer has finished */
 };
 
-static void open_door(struct listener *l, const union address *own, enum probe_port port)
+static void open_listen_socket(struct listener *l, const union address *own, enum probe_port port)
 {
     union address at = address_with_port(own, port);
     bool udp = port == PORT_COROSYNC;
@@ -180,7 +180,7 @@ static struct listener *listener_open(const struct probe *p, struct json_object 
         }
         for (enum probe_port port = 0; port < PROBE_PORTS; port++) {
             if (port != PORT_COROSYNC || !corosync) {
-                open_door(l, &own, port);
+                open_listen_socket(l, &own, port);
             }
         }
     }
@@ -191,7 +191,7 @@ static void answer_datagram(const struct listener *l, int fd)
 {
     union address from;
     socklen_t size = sizeof from;
-    struct probe_note n;
+    struct probe_message n;
 
     if (recvfrom(fd, &n, sizeof n, 0, &from.any, &size) == sizeof n && n.id == l->p->id) {
         n.clock_us = probe_clock_us();
@@ -199,9 +199,9 @@ static void answer_datagram(const struct listener *l, int fd)
     }
 }
 
-static void let_in(struct listener *l, int door, enum probe_port port)
+static void accept_peer(struct listener *l, int door, enum probe_port port)
 {
-    struct probe_note n = {.id = l->p->id};
+    struct probe_message n = {.id = l->p->id};
     union address from;
     socklen_t size = sizeof from;
     int fd = accept4(door, &from.any, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
@@ -210,7 +210,8 @@ static void let_in(struct listener *l, int door, enum probe_port port)
         return;
     }
     n.clock_us = probe_clock_us();
-    if (port == PORT_MIGRATION && l->guests < GUESTS && send(fd, &n, sizeof n, MSG_NOSIGNAL) == sizeof n) {
+    if (port == PORT_MIGRATION && l->guests < PEER_CONNECTIONS &&
+        send(fd, &n, sizeof n, MSG_NOSIGNAL) == sizeof n) {
         l->from[l->guests] = from;
         l->fd[l->doors + l->guests++] = (struct pollfd){.fd = fd, .events = POLLIN};
     } else {
@@ -219,7 +220,7 @@ static void let_in(struct listener *l, int door, enum probe_port port)
 }
 
 /* Closes a control connection. Its peer has finished, so all paths to that peer are marked as done. */
-static void let_out(struct listener *l, unsigned guest)
+static void mark_peer_finished(struct listener *l, unsigned guest)
 {
     const struct probe *p = l->p;
 
@@ -232,7 +233,7 @@ static void let_out(struct listener *l, unsigned guest)
     }
 }
 
-static bool all_have_left(const struct listener *l)
+static bool all_peers_finished(const struct listener *l)
 {
     for (unsigned i = 0; i < l->p->paths; i++) {
         if (!l->left[i]) {
@@ -244,7 +245,7 @@ static bool all_have_left(const struct listener *l)
 
 static void listener_run(struct listener *l)
 {
-    while (probe_now_ms() < l->p->until_ms && !(l->p->ended && all_have_left(l))) {
+    while (probe_now_ms() < l->p->until_ms && !(l->p->ended && all_peers_finished(l))) {
         unsigned doors = l->doors, guests = l->guests;
 
         if (poll(l->fd, doors + guests, TURN_MS) <= 0) {
@@ -252,14 +253,14 @@ static void listener_run(struct listener *l)
         }
         for (unsigned i = 0; i < guests; i++) {
             if (l->fd[doors + i].fd >= 0 && l->fd[doors + i].revents != 0) {
-                let_out(l, i);
+                mark_peer_finished(l, i);
             }
         }
         for (unsigned i = 0; i < doors; i++) {
             if (l->fd[i].revents != 0 && l->port[i] == PORT_COROSYNC) {
                 answer_datagram(l, l->fd[i].fd);
             } else if (l->fd[i].revents != 0) {
-                let_in(l, l->fd[i].fd, l->port[i]);
+                accept_peer(l, l->fd[i].fd, l->port[i]);
             }
         }
     }
@@ -281,8 +282,7 @@ static void listener_close(struct listener *l)
 /* ---- the action ---- */
 
 /* One test of one path. */
-struct
-try {
+struct path_test {
     const struct probe *p;
     struct path *path;
     unsigned what; /* a port, or PROBE_PORTS for the pings */
@@ -290,9 +290,9 @@ try {
     bool runs;
 };
 
-static void *run_try(void *data)
+static void *run_path_test(void *data)
 {
-    struct try *t = data;
+    struct path_test *t = data;
 
     if (t->what == PROBE_PORTS) {
         probe_ping(t->p, t->path);
@@ -310,7 +310,7 @@ static void *run_listener(void *data)
     return NULL;
 }
 
-static bool start(pthread_t *thread, void *(*run)(void *), void *data)
+static bool start_thread(pthread_t *thread, void *(*run)(void *), void *data)
 {
     pthread_attr_t a;
     bool ok = pthread_attr_init(&a) == 0;
@@ -322,15 +322,15 @@ static bool start(pthread_t *thread, void *(*run)(void *), void *data)
 
 /* Runs all tests in parallel. The control connections are closed last, because that signals to the peers
  * that this host has finished. */
-static void run_tries(struct probe *p)
+static void run_all_tests(struct probe *p)
 {
     unsigned n = p->paths * TRIES;
-    struct try *t = calloc(n + 1, sizeof *t);
+    struct path_test *t = calloc(n + 1, sizeof *t);
 
     for (unsigned i = 0; t != NULL && i < n; i++) {
-        t[i] = (struct try){.p = p, .path = &p->path[i / TRIES], .what = i % TRIES};
-        t[i].runs =
-            (t[i].what != PORT_COROSYNC || !t[i].path->corosync) && start(&t[i].thread, run_try, &t[i]);
+        t[i] = (struct path_test){.p = p, .path = &p->path[i / TRIES], .what = i % TRIES};
+        t[i].runs = (t[i].what != PORT_COROSYNC || !t[i].path->corosync) &&
+                    start_thread(&t[i].thread, run_path_test, &t[i]);
     }
     for (unsigned i = 0; t != NULL && i < n; i++) {
         if (t[i].runs) {
@@ -346,7 +346,7 @@ static void run_tries(struct probe *p)
     p->ended = true;
 }
 
-static size_t length(struct json_object *list, size_t max)
+static size_t capped_length(struct json_object *list, size_t max)
 {
     size_t n = list != NULL ? json_object_array_length(list) : 0;
 
@@ -356,15 +356,15 @@ static size_t length(struct json_object *list, size_t max)
 /* Creates a path for each address of each peer. */
 static int read_paths(struct probe *p, struct json_object *peers, struct err *err)
 {
-    p->path = calloc(length(peers, PROBE_PEERS) * PROBE_ADDRESSES + 1, sizeof *p->path);
+    p->path = calloc(capped_length(peers, PROBE_PEERS) * PROBE_ADDRESSES + 1, sizeof *p->path);
     if (p->path == NULL) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    for (size_t i = 0; i < length(peers, PROBE_PEERS); i++) {
+    for (size_t i = 0; i < capped_length(peers, PROBE_PEERS); i++) {
         struct json_object *peer = json_object_array_get_idx(peers, i);
         struct json_object *addresses = get_typed(peer, "addresses", json_type_array);
 
-        for (size_t k = 0; k < length(addresses, PROBE_ADDRESSES); k++) {
+        for (size_t k = 0; k < capped_length(addresses, PROBE_ADDRESSES); k++) {
             struct path *path = &p->path[p->paths];
 
             *path = (struct path){.peer = json_object_get_string(get_typed(peer, "name", json_type_string)),
@@ -377,14 +377,14 @@ static int read_paths(struct probe *p, struct json_object *peers, struct err *er
                     err, RC_BAD_INPUT,
                     "invalid network test request: each host to test needs a name and valid IP addresses");
             }
-            path_find_way(path);
+            path_find_interface(path);
             p->paths++;
         }
     }
     return RC_OK;
 }
 
-static struct json_object *describe(const struct path *path)
+static struct json_object *describe_path(const struct path *path)
 {
     struct json_object *o = json_object_new_object(), *ports = json_object_new_object();
     const struct pings *g = &path->pings;
@@ -412,7 +412,7 @@ static struct json_object *describe(const struct path *path)
 }
 
 /* Raises the open file limit, because many hosts need hundreds of simultaneous connections. */
-static void allow_files(void)
+static void raise_file_limit(void)
 {
     struct rlimit l;
 
@@ -428,31 +428,31 @@ int probe(struct json_object *request, struct json_object *result, struct err *e
     struct json_object *peers = get_typed(request, "peers", json_type_array);
     int64_t seconds = json_object_get_int64(get_typed(request, "seconds", json_type_int));
     struct probe p = {.id = (uint64_t)json_object_get_int64(get_typed(request, "id", json_type_int))};
-    struct names *names = names_look_up(peers);
+    struct names *names = start_name_lookups(peers);
     struct listener *l = NULL;
     pthread_t thread;
     bool listens;
     int rc;
 
-    allow_files();
+    raise_file_limit();
     seconds = seconds < 1 ? SECONDS : seconds > SECONDS_MAX ? SECONDS_MAX : seconds;
     p.until_ms = probe_now_ms() + seconds * 1000;
     rc = read_paths(&p, peers, err);
     if (rc == RC_OK) {
         l = listener_open(&p, get_typed(self, "addresses", json_type_array),
                           json_object_get_boolean(get_typed(self, "corosync", json_type_boolean)));
-        listens = l != NULL && start(&thread, run_listener, l);
-        run_tries(&p);
+        listens = l != NULL && start_thread(&thread, run_listener, l);
+        run_all_tests(&p);
         if (listens) {
             (void)pthread_join(thread, NULL);
         }
         for (unsigned i = 0; i < p.paths; i++) {
-            append_json(found, describe(&p.path[i]));
+            append_json(found, describe_path(&p.path[i]));
         }
     }
     listener_close(l);
     put_json(result, "peers", found);
-    put_json(result, "names", names_found(names, p.until_ms));
+    put_json(result, "names", collect_name_lookups(names, p.until_ms));
     free(p.path);
     return rc;
 }

@@ -64,13 +64,13 @@ struct probe {
 };
 
 /* The payload of a test request and of its reply. */
-struct probe_note {
+struct probe_message {
     uint64_t id;
     int64_t clock_us; /* the replying host's clock */
 };
 
 /* Sets path->interface and path->mtu. */
-void path_find_way(struct path *path);
+void path_find_interface(struct path *path);
 
 int64_t probe_now_ms(void);
 int64_t probe_clock_us(void); /* wall-clock time */
@@ -87,7 +87,8 @@ void probe_tcp(const struct probe *p, struct path *path, enum probe_port port);
  */
 struct listener;
 
-/* Asynchronous lookups of the peers' names. names_found() waits for them until a deadline, and returns
+/* Asynchronous lookups of the peers' names. collect_name_lookups() waits for them until a deadline, and
+ * returns
  * [{"host", "name", "addresses" or "error"}…], owned by the caller. */
 struct names;
 

@@ -77,7 +77,7 @@ static void find_interface(struct path *path, const union address *own)
 }
 
 /* Connecting a UDP socket sends nothing, but selects the local address for this peer. */
-void path_find_way(struct path *path)
+void path_find_interface(struct path *path)
 {
     union address to = address_with_port(&path->to, PORT_COROSYNC), own = {0};
     AUTO_CLOSE int fd = socket(to.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -106,7 +106,7 @@ struct echo {
     uint64_t id;
 };
 
-struct round {
+struct ping_round {
     int fd;
     bool v6;
     uint64_t id;
@@ -129,7 +129,7 @@ static uint16_t checksum(const uint8_t *data, size_t len)
 
 /* Opens a raw socket for pings to this address only, with fragmentation forbidden. Returns -1 and sets
  * errno on failure. */
-static int open_socket(const union address *to, bool v6)
+static int open_ping_socket(const union address *to, bool v6)
 {
     int fd = socket(to->any.sa_family, SOCK_RAW | SOCK_CLOEXEC, v6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP);
     int v4_whole = IP_PMTUDISC_PROBE, v6_whole = IPV6_PMTUDISC_PROBE;
@@ -159,7 +159,7 @@ static int open_socket(const union address *to, bool v6)
 }
 
 /* Sends one ping. `bytes` includes the IP header. Returns 0 or an errno value. */
-static int send_one(struct round *r, unsigned number, size_t bytes)
+static int send_ping(struct ping_round *r, unsigned number, size_t bytes)
 {
     struct echo echo = {.head = {.type = r->v6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO}, .id = r->id};
     size_t len = bytes - (r->v6 ? IP6_HEADER : sizeof(struct iphdr));
@@ -175,7 +175,7 @@ static int send_one(struct round *r, unsigned number, size_t bytes)
     return send(r->fd, r->packet, len, MSG_DONTWAIT) < 0 ? errno : 0;
 }
 
-static void hear_one(struct round *r)
+static void receive_ping_reply(struct ping_round *r)
 {
     uint8_t packet[256]; /* a longer reply is truncated */
     ssize_t n = recv(r->fd, packet, sizeof packet, MSG_DONTWAIT);
@@ -193,7 +193,7 @@ static void hear_one(struct round *r)
     }
 }
 
-static bool all_are_back(const struct round *r)
+static bool all_pings_answered(const struct ping_round *r)
 {
     for (unsigned i = 0; i < SMALL + FULL; i++) {
         if (r->took_us[i] == 0) {
@@ -203,31 +203,31 @@ static bool all_are_back(const struct round *r)
     return true;
 }
 
-static void hear_until(struct round *r, int64_t until_us)
+static void receive_replies_until(struct ping_round *r, int64_t until_us)
 {
     struct pollfd p = {.fd = r->fd, .events = POLLIN};
     int64_t left;
 
-    while ((left = until_us - monotonic_us()) > 0 && !all_are_back(r)) {
+    while ((left = until_us - monotonic_us()) > 0 && !all_pings_answered(r)) {
         if (poll(&p, 1, (int)(left / 1000) + 1) > 0) {
-            hear_one(r);
+            receive_ping_reply(r);
         }
     }
 }
 
 /* Pings until a first reply arrives. If an ARP request is lost, the kernel delays all pings by a second,
  * which must not count as latency. */
-static void warm_up(struct round *r)
+static void warm_up(struct ping_round *r)
 {
     for (unsigned ms = 0; ms < WARM_UP_MS && r->took_us[WARM_UP] == 0; ms += EACH_MS) {
-        if (send_one(r, WARM_UP, SMALL_BYTES) != 0) {
+        if (send_ping(r, WARM_UP, SMALL_BYTES) != 0) {
             return;
         }
-        hear_until(r, monotonic_us() + (int64_t)EACH_MS * 1000);
+        receive_replies_until(r, monotonic_us() + (int64_t)EACH_MS * 1000);
     }
 }
 
-static void count(struct round *r, struct pings *out)
+static void summarize_pings(struct ping_round *r, struct pings *out)
 {
     unsigned n = 0;
 
@@ -251,7 +251,7 @@ void probe_ping(const struct probe *p, struct path *path)
 {
     bool v6 = path->to.any.sa_family == AF_INET6;
     size_t full = path->mtu > SMALL_BYTES && path->mtu < BYTES_MAX ? (size_t)path->mtu : BYTES_MAX - 1;
-    struct round r = {.fd = open_socket(&path->to, v6), .v6 = v6, .packet = calloc(1, full)};
+    struct ping_round r = {.fd = open_ping_socket(&path->to, v6), .v6 = v6, .packet = calloc(1, full)};
     int64_t next;
 
     /* Use a unique ID: until it is connected, the socket also receives the replies for other threads. */
@@ -263,13 +263,13 @@ void probe_ping(const struct probe *p, struct path *path)
     }
     next = monotonic_us();
     for (unsigned i = 0; i < SMALL + FULL && path->pings.error == 0; i++) {
-        path->pings.error = send_one(&r, i, i < SMALL ? SMALL_BYTES : full);
+        path->pings.error = send_ping(&r, i, i < SMALL ? SMALL_BYTES : full);
         *(i < SMALL ? &path->pings.sent : &path->pings.full_sent) += 1;
         next += (int64_t)EACH_MS * 1000;
-        hear_until(&r, next);
+        receive_replies_until(&r, next);
     }
-    hear_until(&r, next + (int64_t)LAST_MS * 1000);
-    count(&r, &path->pings);
+    receive_replies_until(&r, next + (int64_t)LAST_MS * 1000);
+    summarize_pings(&r, &path->pings);
     if (r.fd >= 0) {
         (void)close(r.fd);
     }
@@ -281,7 +281,7 @@ void probe_ping(const struct probe *p, struct path *path)
 #define AGAIN_MS 150
 #define ANSWERS  4 /* the fastest reply gives the clock offset */
 
-static bool wait_for(int fd, short events, int64_t until_ms)
+static bool wait_for_fd(int fd, short events, int64_t until_ms)
 {
     struct pollfd p = {.fd = fd, .events = events};
     int64_t left = until_ms - probe_now_ms();
@@ -290,7 +290,7 @@ static bool wait_for(int fd, short events, int64_t until_ms)
 }
 
 /* Estimates the peer's clock offset, assuming that the peer read its clock halfway through the round trip. */
-static void read_clock(struct path *path, int64_t asked_us, const struct probe_note *n)
+static void update_clock_offset(struct path *path, int64_t asked_us, const struct probe_message *n)
 {
     static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* the UDP and TCP tests share a path */
     int64_t delay = probe_clock_us() - asked_us + 1;
@@ -303,7 +303,7 @@ static void read_clock(struct path *path, int64_t asked_us, const struct probe_n
     (void)pthread_mutex_unlock(&mutex);
 }
 
-static const char *refusal(int error)
+static const char *port_state_from_errno(int error)
 {
     return error == ECONNREFUSED                                              ? "refused"
            : error == EHOSTUNREACH || error == ENETUNREACH || error == EACCES ? "unreachable"
@@ -311,13 +311,13 @@ static const char *refusal(int error)
 }
 
 /* Sends a test datagram and waits for the reply. Returns 0 or an errno value. */
-static int ask(int fd, uint64_t id, struct probe_note *n, int64_t until_ms)
+static int exchange_datagram(int fd, uint64_t id, struct probe_message *n, int64_t until_ms)
 {
-    *n = (struct probe_note){.id = id};
+    *n = (struct probe_message){.id = id};
     if (send(fd, n, sizeof *n, 0) < 0) {
         return errno;
     }
-    if (!wait_for(fd, POLLIN, until_ms)) {
+    if (!wait_for_fd(fd, POLLIN, until_ms)) {
         return ETIMEDOUT;
     }
     if (recv(fd, n, sizeof *n, MSG_DONTWAIT) < 0) {
@@ -340,17 +340,17 @@ void probe_udp(const struct probe *p, struct path *path)
     }
     while (fd >= 0 && answers < ANSWERS && probe_now_ms() < p->until_ms) {
         int64_t asked = probe_clock_us(), next = probe_now_ms() + AGAIN_MS;
-        struct probe_note n;
+        struct probe_message n;
 
-        error = ask(fd, p->id, &n, next);
+        error = exchange_datagram(fd, p->id, &n, next);
         if (error == 0) {
-            read_clock(path, asked, &n);
+            update_clock_offset(path, asked, &n);
             answers++;
         } else {
-            (void)wait_for(-1, 0, next);
+            (void)wait_for_fd(-1, 0, next);
         }
     }
-    path->port[PORT_COROSYNC] = answers > 0 ? "open" : refusal(error);
+    path->port[PORT_COROSYNC] = answers > 0 ? "open" : port_state_from_errno(error);
 }
 
 /* Returns 0 once connected, or an errno value. */
@@ -365,7 +365,7 @@ static int try_connect(int fd, const union address *to, int64_t until_ms)
     if (errno != EINPROGRESS) {
         return errno;
     }
-    if (!wait_for(fd, POLLOUT, until_ms)) {
+    if (!wait_for_fd(fd, POLLOUT, until_ms)) {
         return ETIMEDOUT;
     }
     return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 ? error : errno;
@@ -378,11 +378,11 @@ static int try_tcp(const struct probe *p, struct path *path, enum probe_port por
     int fd = socket(to.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     int64_t asked = probe_clock_us();
     int error = fd < 0 ? errno : try_connect(fd, &to, p->until_ms);
-    struct probe_note n;
+    struct probe_message n;
 
-    if (error == 0 && port == PORT_MIGRATION && wait_for(fd, POLLIN, p->until_ms) &&
+    if (error == 0 && port == PORT_MIGRATION && wait_for_fd(fd, POLLIN, p->until_ms) &&
         recv(fd, &n, sizeof n, 0) == sizeof n && n.id == p->id) {
-        read_clock(path, asked, &n);
+        update_clock_offset(path, asked, &n);
         path->control = fd;
     } else if (fd >= 0) {
         (void)close(fd);
@@ -397,8 +397,8 @@ void probe_tcp(const struct probe *p, struct path *path, enum probe_port port)
     while (error != 0 && probe_now_ms() < p->until_ms) {
         error = try_tcp(p, path, port);
         if (error != 0) {
-            (void)wait_for(-1, 0, probe_now_ms() + AGAIN_MS);
+            (void)wait_for_fd(-1, 0, probe_now_ms() + AGAIN_MS);
         }
     }
-    path->port[port] = error == 0 ? "open" : refusal(error);
+    path->port[port] = error == 0 ? "open" : port_state_from_errno(error);
 }

@@ -18,7 +18,7 @@
 #define OUTPUT_MS    6000 /* a busy host can be slow to load a program */
 #define SETTINGS_MAX (1 << 20)
 
-struct json_object *read_child(struct bounded_child *child)
+struct json_object *read_child_json(struct bounded_child *child)
 {
     struct json_object *said = NULL;
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
@@ -53,7 +53,7 @@ int64_t read_number(const char *path)
 /* The argument vector that the child process executes. */
 static const char *const *program;
 
-static int become(void)
+static int exec_program(void)
 {
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 
@@ -66,7 +66,7 @@ static int become(void)
 
 static long until; /* deadline by ocf_now_ms(); 0 for no overall limit */
 
-void read_within(long ms)
+void read_set_time_limit(long ms)
 {
     until = ocf_now_ms() + ms;
 }
@@ -117,7 +117,7 @@ int read_probe(const char *const *args, struct buf *out)
 
     program = args;
     ms = ms < OUTPUT_MS ? ms : OUTPUT_MS;
-    status = ms > 0 ? bounded_ask(become, ms, out) : -1;
+    status = ms > 0 ? bounded_ask(exec_program, ms, out) : -1;
     buf_u8(out, '\0');
     if (status == 0 && !out->failed) {
         return RC_OK;
@@ -137,7 +137,7 @@ bool read_program(const char *const *args, struct buf *out)
     return read_probe(args, out) == RC_OK;
 }
 
-bool read_output(const char *const *args, char *out, size_t size)
+bool read_program_line(const char *const *args, char *out, size_t size)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     bool is = read_program(args, &b);
@@ -148,7 +148,7 @@ bool read_output(const char *const *args, char *out, size_t size)
 }
 
 /* Parses one unit's block of `systemctl show`. Blocks are separated by empty lines. */
-static void take_unit(char *block, struct json_object *o)
+static void parse_unit_block(char *block, struct json_object *o)
 {
     char id[256] = "", active[32] = "", enabled[32] = "", loaded[32] = "";
     struct json_object *unit;
@@ -182,14 +182,14 @@ void read_units(const char *const *units, struct json_object *o)
 
         for (; (end = strstr(block, "\n\n")) != NULL; block = end + 2) {
             *end = '\0';
-            take_unit(block, o);
+            parse_unit_block(block, o);
         }
-        take_unit(block, o);
+        parse_unit_block(block, o);
     }
 }
 
 /* Returns the value of a line `KEY = VALUE`, terminated in place, or NULL if the line does not set `key`. */
-static char *value_of(char *line, const char *key)
+static char *setting_value(char *line, const char *key)
 {
     size_t n = strlen(key);
     char *end;
@@ -219,7 +219,7 @@ static char *value_of(char *line, const char *key)
     return line;
 }
 
-static void take_settings(char *text, const char *const *keys, struct json_object *o)
+static void parse_settings(char *text, const char *const *keys, struct json_object *o)
 {
     char *rest = NULL;
 
@@ -227,7 +227,7 @@ static void take_settings(char *text, const char *const *keys, struct json_objec
         const char *value = NULL;
 
         for (size_t i = 0; keys[i] != NULL && value == NULL; i++) {
-            value = value_of(line, keys[i]);
+            value = setting_value(line, keys[i]);
             put_text(o, keys[i], value);
         }
     }
@@ -238,7 +238,7 @@ void read_settings(const char *path, const char *const *keys, struct json_object
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
     if (files_read(path, SETTINGS_MAX, &b, NULL) == RC_OK) {
-        take_settings((char *)b.data, keys, o);
+        parse_settings((char *)b.data, keys, o);
     }
 }
 
@@ -248,7 +248,7 @@ void read_clusterd_settings(const char *const *keys, struct json_object *o)
 
     (void)read_program((const char *const[]){"clusterd", "--check", NULL}, &b);
     if (!b.failed) {
-        take_settings((char *)b.data, keys, o);
+        parse_settings((char *)b.data, keys, o);
     }
 }
 

@@ -8,7 +8,7 @@
 
 /* Waits for a child and parses its output as JSON, owned by the caller. Returns NULL if the child failed
  * or timed out. */
-struct json_object *read_child(struct bounded_child *child);
+struct json_object *read_child_json(struct bounded_child *child);
 /* Reads the first line of a file, without the newline. Returns false and sets `out` to "" if there is
  * none. */
 bool read_line(const char *path, char *out, size_t size);
@@ -16,7 +16,7 @@ bool read_line(const char *path, char *out, size_t size);
 int64_t read_number(const char *path);
 /* Sets a total time limit for all programs that this process runs from now on. After it, no program is
  * started. */
-void read_within(long ms);
+void read_set_time_limit(long ms);
 bool read_is_installed(const char *name);
 /*
  * Runs a program for at most 6 s. args ends with NULL. out gets the program's output and a NUL, and the
@@ -28,7 +28,7 @@ void read_put_slow(struct json_object *facts);
 /* Whether read_probe() returns RC_OK. */
 bool read_program(const char *const *args, struct buf *out);
 /* Like read_program(), but returns only the first line. On failure, `out` is "". */
-bool read_output(const char *const *args, char *out, size_t size);
+bool read_program_line(const char *const *args, char *out, size_t size);
 /* Adds a member to `o` for each unit that systemd has loaded: {"UNIT": {"active": "inactive", "enabled":
  * "disabled"}}. `units` is NULL-terminated. */
 void read_units(const char *const *units, struct json_object *o);

@@ -26,7 +26,7 @@ static int check_program(const char *program, struct err *err)
                : err_set(err, RC_NOT_FOUND, "'%s' is not the absolute path of an executable file", program);
 }
 
-static int64_t count_unlisted(struct json_object *list)
+static int64_t count_unlisted_upgrades(struct json_object *list)
 {
     AUTO_JSON struct json_object *now = NULL;
     struct err ignored = ERR_INIT;
@@ -47,7 +47,7 @@ static int task_list(struct json_object *request, struct json_object *result, st
 
     if (stored != NULL) {
         put_json(result, "dry_run_ms", json_object_get(get_json(stored, "time_ms")));
-        put_int(result, "newer", count_unlisted(get_json(stored, "packages")));
+        put_int(result, "newer", count_unlisted_upgrades(get_json(stored, "packages")));
     } else if (apt_list(true, &list, err) == 0) {
         stored = json_object_new_object();
         put_int(stored, "time_ms", (int64_t)time(NULL) * 1000);
@@ -73,8 +73,8 @@ static int task_list(struct json_object *request, struct json_object *result, st
 }
 
 /* Downloads or installs what remains of the planned packages. */
-static int take_planned(struct json_object *request, bool download_only, struct json_object *result,
-                        struct err *err)
+static int apply_planned_packages(struct json_object *request, bool download_only, struct json_object *result,
+                                  struct err *err)
 {
     AUTO_JSON struct json_object *planned = update_load(PLANNED), *remaining = NULL;
     const char *list = get_text(planned, "list");
@@ -92,7 +92,7 @@ static int take_planned(struct json_object *request, bool download_only, struct 
 
 static int task_download(struct json_object *request, struct json_object *result, struct err *err)
 {
-    return take_planned(request, true, result, err);
+    return apply_planned_packages(request, true, result, err);
 }
 
 static int task_install(struct json_object *request, struct json_object *result, struct err *err)
@@ -100,7 +100,7 @@ static int task_install(struct json_object *request, struct json_object *result,
     const char *program = get_text(request, "program");
 
     return program != NULL ? task_program((const char *const[]){program, NULL}, err)
-                           : take_planned(request, false, result, err);
+                           : apply_planned_packages(request, false, result, err);
 }
 
 int update_task(const char *name)

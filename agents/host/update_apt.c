@@ -20,10 +20,10 @@ static void set_environment(void)
     (void)setenv("NEEDRESTART_MODE", "l", 1); /* only list services; the host is rebooted instead */
 }
 
-static int simulate(const char *const *args, struct json_object **list, struct err *err)
+static int run_apt_simulation(const char *const *args, struct json_object **list, struct err *err)
 {
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
-    int rc = program_read(args, &out, err);
+    int rc = program_capture_output(args, &out, err);
 
     buf_u8(&out, '\0');
     *list = rc == 0 && !out.failed ? apt_read_list((const char *)out.data) : NULL;
@@ -38,8 +38,8 @@ static int simulate(const char *const *args, struct json_object **list, struct e
  * that would be installed. New packages are pulled in as dependencies, so that apt marks them as
  * automatically installed.
  */
-static int install(struct json_object *list, const char *mode, struct json_object **simulated,
-                   struct err *err)
+static int run_apt_install(struct json_object *list, const char *mode, struct json_object **simulated,
+                           struct err *err)
 {
     const char *const options[OPTIONS_MAX] = {"apt-get",
                                               "install",
@@ -72,7 +72,7 @@ static int install(struct json_object *list, const char *mode, struct json_objec
         }
     }
     set_environment();
-    return simulated != NULL ? simulate(args, simulated, err) : task_program(args, err);
+    return simulated != NULL ? run_apt_simulation(args, simulated, err) : task_program(args, err);
 }
 
 int apt_list(bool refresh, struct json_object **list, struct err *err)
@@ -85,13 +85,13 @@ int apt_list(bool refresh, struct json_object **list, struct err *err)
 
     set_environment();
     rc = refresh ? task_program(update, err) : 0;
-    rc = rc != 0 ? rc : simulate(upgrade, &upgrades, err);
-    return rc != 0 ? rc : install(upgrades, "--simulate", list, err);
+    rc = rc != 0 ? rc : run_apt_simulation(upgrade, &upgrades, err);
+    return rc != 0 ? rc : run_apt_install(upgrades, "--simulate", list, err);
 }
 
 int apt_remaining(struct json_object *list, struct json_object **remaining, struct err *err)
 {
-    int rc = install(list, "--simulate", remaining, err);
+    int rc = run_apt_install(list, "--simulate", remaining, err);
 
     for (size_t i = 0; rc == 0 && i < list_length(*remaining); i++) {
         struct json_object *o = json_object_array_get_idx(*remaining, i);
@@ -106,14 +106,14 @@ int apt_remaining(struct json_object *list, struct json_object **remaining, stru
 
 int apt_install(struct json_object *list, bool download_only, struct err *err)
 {
-    return install(list, download_only ? "--download-only" : "--download", NULL, err);
+    return run_apt_install(list, download_only ? "--download-only" : "--download", NULL, err);
 }
 
 int apt_audit(struct err *err)
 {
     static const char *const audit[] = {"dpkg", "--audit", NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
-    int rc = program_read(audit, &out, err);
+    int rc = program_capture_output(audit, &out, err);
 
     buf_u8(&out, '\0');
     if (rc == 0 && !out.failed && out.data[0] != '\0') {
@@ -134,7 +134,7 @@ bool host_needs_reboot(void)
     struct utsname u = {.release = ""};
 
     (void)uname(&u);
-    (void)program_read(ask, &out, &ignored);
+    (void)program_capture_output(ask, &out, &ignored);
     buf_u8(&out, '\0');
     for (size_t i = 0; i < sizeof signs / sizeof *signs && !out.failed; i++) {
         if (strstr((const char *)out.data, signs[i]) != NULL) {

@@ -19,17 +19,18 @@
 #define SHOWN_MAX  20
 #define LINE_BYTES 300
 
-static int shell(const char *script, const char *argument, struct err *err)
+static int run_shell_script(const char *script, const char *argument, struct err *err)
 {
     return task_program((const char *const[]){"sh", "-ec", script, "sh", argument, NULL}, err);
 }
 
-static int replay(const char *program, struct buf *out, struct err *err)
+static int replay_journal(const char *program, struct buf *out, struct err *err)
 {
     int rc;
 
     buf_reset(out);
-    rc = program_read((const char *const[]){program, "--replay", WORK_DIR "/journal", NULL}, out, err);
+    rc = program_capture_output((const char *const[]){program, "--replay", WORK_DIR "/journal", NULL}, out,
+                                err);
     buf_u8(out, '\0');
     return rc == 0 && out->failed ? err_set(err, RC_NO_MEMORY, "out of memory") : rc;
 }
@@ -45,19 +46,20 @@ static int replay_both(const char *version, struct buf *running, struct buf *fre
     state_dir =
         get_text(settings, "state_dir") != NULL ? get_text(settings, "state_dir") : CLUSTERD_STATE_DIR;
     for (unsigned tries = 0; tries < COPY_TRIES && rc != 0; tries++) {
-        rc = shell("rm -rf " WORK_DIR "; mkdir -p " WORK_DIR "/journal; cp \"$1\"/clusterd.db* " WORK_DIR
-                   "/journal",
-                   state_dir, err);
-        rc = rc != 0 ? rc : replay(CLUSTERD_DAEMON_PROGRAM, running, err);
+        rc = run_shell_script("rm -rf " WORK_DIR "; mkdir -p " WORK_DIR
+                              "/journal; cp \"$1\"/clusterd.db* " WORK_DIR "/journal",
+                              state_dir, err);
+        rc = rc != 0 ? rc : replay_journal(CLUSTERD_DAEMON_PROGRAM, running, err);
     }
     rc = rc != 0 ? rc
-                 : shell("cd " WORK_DIR "; apt-get download -oAPT::Sandbox::User=root \"clusterd=$1\"; "
-                         "dpkg-deb --extract clusterd_*.deb new",
-                         version, err);
-    return rc != 0 ? rc : replay(WORK_DIR "/new" CLUSTERD_DAEMON_PROGRAM, fresh, err);
+                 : run_shell_script("cd " WORK_DIR
+                                    "; apt-get download -oAPT::Sandbox::User=root \"clusterd=$1\"; "
+                                    "dpkg-deb --extract clusterd_*.deb new",
+                                    version, err);
+    return rc != 0 ? rc : replay_journal(WORK_DIR "/new" CLUSTERD_DAEMON_PROGRAM, fresh, err);
 }
 
-static void put_line(struct json_object *o, const char *key, const char *line, size_t len)
+static void put_truncated_line(struct json_object *o, const char *key, const char *line, size_t len)
 {
     put_json(o, key, json_object_new_string_len(line, (int)(len < LINE_BYTES ? len : LINE_BYTES)));
 }
@@ -73,8 +75,8 @@ static void put_differences(struct json_object *result, const char *a, const cha
         if ((a_len != b_len || memcmp(a, b, a_len) != 0) && differing++ < SHOWN_MAX) {
             struct json_object *o = json_object_new_object();
 
-            put_line(o, "running", a, a_len);
-            put_line(o, "new", b, b_len);
+            put_truncated_line(o, "running", a, a_len);
+            put_truncated_line(o, "new", b, b_len);
             append_json(list, o);
         }
         a += a_len + (a[a_len] == '\n');
@@ -98,6 +100,6 @@ struct json_object *replay_compare(const char *version)
     } else {
         put_text(result, "error", err.msg);
     }
-    (void)shell("rm -rf " WORK_DIR, "", &err);
+    (void)run_shell_script("rm -rf " WORK_DIR, "", &err);
     return result;
 }

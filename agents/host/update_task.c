@@ -29,7 +29,7 @@
 
 static char log_path[NAME_BYTES]; /* log of the task that this process runs */
 
-static const char *path_of(const char *name, const char *ending, char out[NAME_BYTES])
+static const char *task_file_path(const char *name, const char *ending, char out[NAME_BYTES])
 {
     (void)snprintf(out, NAME_BYTES, UPDATE_DIR "/%.32s%.16s", name, ending);
     return out;
@@ -39,7 +39,7 @@ struct json_object *update_load(const char *name)
 {
     char path[NAME_BYTES];
 
-    return json_object_from_file(path_of(name, ".json", path));
+    return json_object_from_file(task_file_path(name, ".json", path));
 }
 
 int update_save(const char *name, struct json_object *value, struct err *err)
@@ -48,19 +48,19 @@ int update_save(const char *name, struct json_object *value, struct err *err)
     char path[NAME_BYTES];
     int rc = files_mkdirs(UPDATE_DIR, 0700, err);
 
-    return rc != 0 ? rc : files_replace(path_of(name, ".json", path), text, strlen(text), 0600, err);
+    return rc != 0 ? rc : files_replace(task_file_path(name, ".json", path), text, strlen(text), 0600, err);
 }
 
 void update_remove(const char *name)
 {
     char path[NAME_BYTES];
 
-    (void)unlink(path_of(name, ".json", path));
+    (void)unlink(task_file_path(name, ".json", path));
 }
 
 /* ---- starting a task and waiting for it ---- */
 
-static int start(const char *name, struct err *err)
+static int start_task_process(const char *name, struct err *err)
 {
     char unit[64];
     const char *const by_systemd[] = {
@@ -74,8 +74,8 @@ static int start(const char *name, struct err *err)
 
 /* Reads the task's result, or registers the task if its id is new. The caller holds the lock. Returns
  * RC_NOT_FOUND if the task has not started yet. */
-static int look(const char *name, const char *id, struct json_object *request, struct json_object *result,
-                struct err *err)
+static int poll_task_state(const char *name, const char *id, struct json_object *request,
+                           struct json_object *result, struct err *err)
 {
     AUTO_JSON struct json_object *task = update_load(name);
     char path[NAME_BYTES];
@@ -88,7 +88,7 @@ static int look(const char *name, const char *id, struct json_object *request, s
         return update_save(name, fresh, err) != 0 ? RC_IO : RC_NOT_FOUND;
     }
     if (get_json(task, "result") != NULL) {
-        put_all(result, get_json(task, "result"));
+        put_all_members(result, get_json(task, "result"));
         return 0;
     }
     if (!get_bool(task, "started")) {
@@ -97,7 +97,7 @@ static int look(const char *name, const char *id, struct json_object *request, s
     return err_set(err, RC_FAILED, "%.220s (log: %s)",
                    get_text(task, "error") != NULL ? get_text(task, "error")
                                                    : "the step was interrupted, for example by a reboot",
-                   path_of(name, ".log", path));
+                   task_file_path(name, ".log", path));
 }
 
 int task_await(const char *name, const char *id, struct json_object *request, long wait_ms,
@@ -117,7 +117,7 @@ int task_await(const char *name, const char *id, struct json_object *request, lo
             return lock;
         }
         if (lock >= 0) {
-            rc = look(name, id, request, result, err);
+            rc = poll_task_state(name, id, request, result, err);
             (void)close(lock);
             if (rc != RC_NOT_FOUND) {
                 return rc;
@@ -128,7 +128,8 @@ int task_await(const char *name, const char *id, struct json_object *request, lo
             if (starts++ == START_TRIES) {
                 return err_set(err, RC_FAILED, "cannot start a process for the update: %s", not_started.msg);
             }
-            start_us = monotonic_us() + (start(name, &not_started) == 0 ? START_MS : POLL_MS) * INT64_C(1000);
+            start_us = monotonic_us() +
+                       (start_task_process(name, &not_started) == 0 ? START_MS : POLL_MS) * INT64_C(1000);
         }
         (void)usleep(POLL_MS * 1000);
     }
@@ -139,7 +140,7 @@ int task_await(const char *name, const char *id, struct json_object *request, lo
 
 /* Extracts the cause of a failure from the log. Prefers dpkg's own error, because apt's last line says
  * only that dpkg failed. */
-static void read_cause(char *out, size_t size)
+static void read_failure_cause(char *out, size_t size)
 {
     char tail[LOG_TAIL_SIZE];
     AUTO_CLOSE int fd = open(log_path, O_RDONLY | O_CLOEXEC);
@@ -172,7 +173,7 @@ int task_program(const char *const *args, struct err *err)
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
         return 0;
     }
-    read_cause(cause, sizeof cause);
+    read_failure_cause(cause, sizeof cause);
     return err_set(err, RC_FAILED, "'%s' %s %d%s%s", args[0],
                    WIFEXITED(status) ? "exited with status" : "was killed by signal",
                    WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status), cause[0] != '\0' ? ": " : "",
@@ -182,7 +183,7 @@ int task_program(const char *const *args, struct err *err)
 static bool open_log(const char *name)
 {
     AUTO_CLOSE int log =
-        open(path_of(name, ".log", log_path), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+        open(task_file_path(name, ".log", log_path), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
     return dup2(log, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0;
 }

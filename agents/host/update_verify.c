@@ -23,7 +23,7 @@ static const struct {
 
 /* True for a warning that every update causes: versions differ between the hosts, or a reboot was not
  * allowed. */
-static bool is_expected(const char *topic, struct json_object *test)
+static bool is_expected_warning(const char *topic, struct json_object *test)
 {
     static const char *const tests[] = {"distribution", "kernel", "corosync", "libvirt", "qemu", "reboot"};
 
@@ -43,7 +43,7 @@ static void add_finding(struct json_object *findings, const char *topic, struct 
     char key[400], text[400];
 
     if (get_text(test, "test") == NULL || get_text(test, "result") == NULL || seen == NULL ||
-        strcmp(get_text(test, "result"), "passed") == 0 || is_expected(topic, test)) {
+        strcmp(get_text(test, "result"), "passed") == 0 || is_expected_warning(topic, test)) {
         return;
     }
     (void)snprintf(key, sizeof key, "%s/%s/%s/%s", topic, get_text(test, "test"), host != NULL ? host : "",
@@ -65,7 +65,7 @@ static int add_findings(struct json_object *state, struct err *err)
     AUTO_JSON struct json_object *report = NULL;
     struct json_object *topics, *findings;
 
-    (void)program_read(validate, &out, err);
+    (void)program_capture_output(validate, &out, err);
     buf_u8(&out, '\0');
     report = out.failed ? NULL : json_tokener_parse((const char *)out.data);
     topics = get_typed(report, "topics", json_type_array);
@@ -84,7 +84,7 @@ static int add_findings(struct json_object *state, struct err *err)
     return 0;
 }
 
-static int read_state(struct json_object *state, struct err *err)
+static int read_host_state(struct json_object *state, struct err *err)
 {
     AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"network\", \"processors\"]}");
     AUTO_JSON struct json_object *facts = json_object_new_object();
@@ -111,12 +111,12 @@ int verify_record(bool keep, struct err *err)
         return 0;
     }
     for (unsigned tries = 0; tries < RECORD_TRIES && rc != 0; tries++) {
-        rc = read_state(state, err);
+        rc = read_host_state(state, err);
     }
     return rc != 0 ? rc : update_save(RECORD, state, err);
 }
 
-static bool has(struct json_object *list, struct json_object *value)
+static bool list_contains(struct json_object *list, struct json_object *value)
 {
     for (size_t i = 0; i < list_length(list); i++) {
         if (json_object_equal(json_object_array_get_idx(list, i), value)) {
@@ -128,26 +128,26 @@ static bool has(struct json_object *list, struct json_object *value)
 
 /* Writes the strings in `all` that are missing from `some`, separated by commas. Returns false if there
  * are none. */
-static bool say_missing(struct json_object *all, struct json_object *some, char *out, size_t size)
+static bool format_missing(struct json_object *all, struct json_object *some, char *out, size_t size)
 {
     size_t len = 0;
 
     for (size_t i = 0; i < list_length(all) && len < size; i++) {
-        if (!has(some, json_object_array_get_idx(all, i))) {
+        if (!list_contains(some, json_object_array_get_idx(all, i))) {
             len += (size_t)snprintf(out + len, size - len, "%s%s", len > 0 ? ", " : "", text_at(all, i));
         }
     }
     return len > 0;
 }
 
-static int compare(struct json_object *before, struct err *err)
+static int compare_with_record(struct json_object *before, struct err *err)
 {
     AUTO_JSON struct json_object *now = json_object_new_object();
     char text[260];
-    int rc = read_state(now, err);
+    int rc = read_host_state(now, err);
 
     for (size_t i = 0; rc == 0 && i < sizeof lists / sizeof *lists; i++) {
-        if (say_missing(get_json(before, lists[i].key), get_json(now, lists[i].key), text, sizeof text)) {
+        if (format_missing(get_json(before, lists[i].key), get_json(now, lists[i].key), text, sizeof text)) {
             rc = err_set(err, RC_FAILED, "the host has lost these %s: %s", lists[i].what, text);
         }
     }
@@ -161,7 +161,7 @@ static int compare(struct json_object *before, struct err *err)
 
         if (list_length(found) > list_length(old)) {
             return err_set(err, RC_FAILED, "'clusterctl validate' has a new finding: %s",
-                           say_missing(found, old, text, sizeof text) ? text : text_at(found, 0));
+                           format_missing(found, old, text, sizeof text) ? text : text_at(found, 0));
         }
     }
     return 0;
@@ -177,7 +177,7 @@ int verify_compare(long patience_ms, struct err *err)
     if (before == NULL) {
         return err_set(err, RC_FAILED, "the record of the host's state before the update is missing");
     }
-    while ((rc = compare(before, err)) != 0 && monotonic_us() < until_us) {
+    while ((rc = compare_with_record(before, err)) != 0 && monotonic_us() < until_us) {
         (void)sleep(PAUSE_S);
     }
     return rc;

@@ -12,7 +12,7 @@
 
 #define CANARY_NAME "clusterd-canary"
 
-static void stop_on(virConnectPtr conn)
+static void stop_canary(virConnectPtr conn)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
 
@@ -21,17 +21,17 @@ static void stop_on(virConnectPtr conn)
     }
 }
 
-static void stop_at(const char *uri)
+static void stop_remote_canary(const char *uri)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
 
     if (virt_open(uri, false, &conn, NULL) == RC_OK) {
-        stop_on(conn);
+        stop_canary(conn);
     }
 }
 
 /* Starts the canary VM. The caller owns the returned domain. Returns NULL if libvirt refuses. */
-static virDomainPtr start(virConnectPtr conn)
+static virDomainPtr start_canary(virConnectPtr conn)
 {
     AUTO_FREE char *capabilities = virConnectGetCapabilities(conn);
     bool kvm = capabilities != NULL && strstr(capabilities, "<domain type='kvm'") != NULL;
@@ -43,17 +43,17 @@ static virDomainPtr start(virConnectPtr conn)
         "<memory unit='MiB'>32</memory><os><type>hvm</type></os>"
         "<devices><controller type='usb' model='none'/><memballoon model='none'/></devices></domain>",
         kvm ? "kvm" : "qemu", vm.uuid);
-    stop_on(conn);
+    stop_canary(conn);
     return virDomainCreateXML(conn, xml, 0);
 }
 
-static int send_away(struct action *a, struct copying *c, const char *target)
+static int migrate_canary(struct action *a, struct copying *c, const char *target)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
     enum virt_state there;
     long long remaining;
 
-    if (!ocf_bool("again") && (dom = start(a->conn)) == NULL) {
+    if (!ocf_bool("again") && (dom = start_canary(a->conn)) == NULL) {
         return err_set(&a->error, RC_FAILED, "cannot start the canary VM: %s", virt_why());
     }
     if (dom == NULL && virt_find(a->conn, vm.uuid, &dom) <= 0) {
@@ -74,7 +74,7 @@ static int send_away(struct action *a, struct copying *c, const char *target)
     return RC_OK;
 }
 
-static int canary(struct action *a)
+static int run_canary_test(struct action *a)
 {
     static struct copying c;
     const char *target = ocf_meta("migrate_target");
@@ -86,19 +86,20 @@ static int canary(struct action *a)
         return rc;
     }
     (void)snprintf(vm.name, sizeof vm.name, CANARY_NAME);
-    c.channel = channel_from(ocf_get("migrate_transport"));
-    rc = reach(c.channel, ocf_get("node_addresses"), uri, ocf_left_ms() / 3, &c.route, &there, &a->error);
+    c.channel = channel_parse(ocf_get("migrate_transport"));
+    rc =
+        route_find(c.channel, ocf_get("node_addresses"), uri, ocf_left_ms() / 3, &c.route, &there, &a->error);
     if (rc == RC_OK) {
         if (there != VIRT_ABSENT) { /* left over from an interrupted update */
-            stop_at(c.route.uri);
+            stop_remote_canary(c.route.uri);
         }
-        rc = send_away(a, &c, target);
+        rc = migrate_canary(a, &c, target);
         if (rc != RC_OK || ocf_bool("again")) {
-            stop_at(c.route.uri);
+            stop_remote_canary(c.route.uri);
         }
     }
     if (rc != RC_OK) {
-        stop_on(a->conn);
+        stop_canary(a->conn);
     }
     return rc;
 }
@@ -109,5 +110,5 @@ const struct action_row action_canary = {
     .description = "Tests live migration with a small VM that has no disks and no network.",
     .needs = NEEDS_UUID | NEEDS_LIBVIRT,
     .hangs = "libvirtd",
-    .run = canary,
+    .run = run_canary_test,
 };

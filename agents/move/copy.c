@@ -52,9 +52,9 @@ static struct {
 } now;
 
 /* Returns true if the source or the target is a block device or network disk. */
-static bool copy_disk_is_bare(const char *from, const char *to)
+static bool copy_needs_convert(const char *from, const char *to)
 {
-    return disk_is_bare(from) || disk_is_bare(to);
+    return disk_is_device_or_network(from) || disk_is_device_or_network(to);
 }
 
 /* Refuses a qcow2 image with internal snapshots or encryption, which a raw copy cannot hold. */
@@ -88,7 +88,7 @@ static int copy_disk_size(const struct domain_disk *k, uint64_t *bytes, struct e
 }
 
 /* Reports progress from a qemu-img line such as " (24.00/100%)". Returns false if the action is cancelled. */
-static bool heard(const char *said)
+static bool report_convert_progress(const char *said)
 {
     struct copy_pace *p = now.pace;
     const char *at = strrchr(said, '(');
@@ -105,11 +105,11 @@ static bool heard(const char *said)
 }
 
 /* Requires free space for the disk's full size, because a full volume pauses the VMs that write to it. */
-static int check_room(const char *to, uint64_t bytes, struct err *e)
+static int check_free_space(const char *to, uint64_t bytes, struct err *e)
 {
     unsigned long long room;
 
-    if (disk_is_bare(to) || volume_check_space(to, bytes, &room) != RC_REFUSED) {
+    if (disk_is_device_or_network(to) || volume_check_space(to, bytes, &room) != RC_REFUSED) {
         return RC_OK;
     }
     return err_set(e, RC_REFUSED,
@@ -118,7 +118,7 @@ static int check_room(const char *to, uint64_t bytes, struct err *e)
                    to, size_text(bytes).text, size_text(room).text, size_text(VOLUME_RESERVE).text);
 }
 
-static int convert(const struct domain_disk *k, const char *to, struct err *e)
+static int run_qemu_img_convert(const struct domain_disk *k, const char *to, struct err *e)
 {
     AUTO_FREE char *source = target_locator(k->source, slice_of(k), e);
     AUTO_FREE char *target = target_locator(to, (struct slice){0, 0}, e);
@@ -131,7 +131,7 @@ static int convert(const struct domain_disk *k, const char *to, struct err *e)
     if (source == NULL || target == NULL) {
         return e->rc;
     }
-    if (disk_is_bare(to)) {
+    if (disk_is_device_or_network(to)) {
         args[n++] = "-n"; /* the target exists: overwrite its contents */
     }
     if (now.pace->limit > 0) {
@@ -141,7 +141,7 @@ static int convert(const struct domain_disk *k, const char *to, struct err *e)
     }
     args[n++] = source;
     args[n] = target;
-    rc = program_ask(args, heard, e);
+    rc = program_run_with_progress(args, report_convert_progress, e);
     return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled") : rc;
 }
 
@@ -161,13 +161,14 @@ static int copy_disk(struct copy_pace *p, const struct domain_disk *k, const cha
     rc = rc == RC_OK ? target_activate(to, &to_activated, e) : rc;
     rc = rc == RC_OK ? copy_disk_size(k, &now.bytes, e) : rc;
     if (rc == RC_OK) {
-        rc = disk_is_bare(to) ? target_open(to, now.bytes, &part, e) : check_room(to, now.bytes, e);
+        rc = disk_is_device_or_network(to) ? target_open(to, now.bytes, &part, e)
+                                           : check_free_space(to, now.bytes, e);
     }
     if (rc == RC_OK) {
         /* A new logical volume is larger than the disk only through rounding. It gets no slice, so that
          * lvextend is enough to enlarge the disk. */
         *described = target_describe(to, disk_is_named_target(to) ? part : (struct slice){0, 0}, e);
-        rc = *described != NULL ? convert(k, to, e) : e->rc;
+        rc = *described != NULL ? run_qemu_img_convert(k, to, e) : e->rc;
     }
     if (rc == RC_OK) {
         p->done += now.bytes;
@@ -210,7 +211,7 @@ struct copy_files {
 };
 
 /* Finds the entry for a source path, by name or else by inode. Returns NULL if there is none. */
-static struct copy_file *find(struct copy_files *c, const char *path)
+static struct copy_file *find_copy_file(struct copy_files *c, const char *path)
 {
     struct stat st;
 
@@ -233,7 +234,7 @@ static int open_original(struct copy_file *f, struct err *e)
         return RC_OK;
     }
     f->in = open(f->from, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (f->in < 0 && errno == ENOENT && firmware_folder_is(f->from)) {
+    if (f->in < 0 && errno == ENOENT && firmware_dir_is_of_vm(f->from)) {
         f->folder = true; /* the VM has no firmware files to copy */
         return RC_OK;
     }
@@ -241,7 +242,7 @@ static int open_original(struct copy_file *f, struct err *e)
         return err_set(e, errno == ENOENT ? RC_NOT_FOUND : RC_IO, "cannot open '%s': %s", f->from,
                        strerror(errno));
     }
-    f->folder = S_ISDIR(f->st.st_mode) && firmware_folder_is(f->from);
+    f->folder = S_ISDIR(f->st.st_mode) && firmware_dir_is_of_vm(f->from);
     return f->folder || S_ISREG(f->st.st_mode)
                ? RC_OK
                : err_set(e, RC_REFUSED,
@@ -252,11 +253,11 @@ static int open_original(struct copy_file *f, struct err *e)
 
 /* Checks the destination. A file name must be new (D3). The volume must be mounted, or the copy would go
  * to the host's own disk. */
-static int check_place(const struct copy_file *f, struct err *e)
+static int check_destination(const struct copy_file *f, struct err *e)
 {
     char volume[PATH_MAX];
 
-    if (disk_is_bare(f->to)) {
+    if (disk_is_device_or_network(f->to)) {
         return RC_OK;
     }
     if (!volume_of(f->to, volume)) {
@@ -286,20 +287,20 @@ static int refuse_data_file(const char *path, const char *data, struct err *e)
 }
 
 /* Walks a disk's backing chain, checks the formats, and records the backing file that each copy must get. */
-static int look_below(struct copy_files *c, const char *path, const char *format, struct err *e)
+static int plan_backing_chain(struct copy_files *c, const char *path, const char *format, struct err *e)
 {
     char image[PATH_MAX], kind[32];
-    struct image_below b;
+    struct image_backing b;
 
     (void)snprintf(image, sizeof image, "%s", path);
     (void)snprintf(kind, sizeof kind, "%s", format);
     for (unsigned depth = 0; image[0] != '\0'; depth++) {
-        struct copy_file *f = find(c, image), *below;
+        struct copy_file *f = find_copy_file(c, image), *below;
 
         if (f != NULL && *kind && strcmp(kind, "raw") != 0 && strcmp(kind, "qcow2") != 0) {
             return refuse_format(image, kind, e);
         }
-        if (depth == IMAGE_CHAIN_MAX || image_read(image, kind, &b) != RC_OK) {
+        if (depth == IMAGE_CHAIN_MAX || image_read_backing(image, kind, &b) != RC_OK) {
             return err_set(e, RC_IO,
                            depth < IMAGE_CHAIN_MAX
                                ? "cannot read '%s'"
@@ -309,7 +310,7 @@ static int look_below(struct copy_files *c, const char *path, const char *format
         if (f != NULL && b.data[0] != '\0') {
             return refuse_data_file(image, b.data, e);
         }
-        below = b.backing[0] != '\0' ? find(c, b.backing) : NULL;
+        below = b.backing[0] != '\0' ? find_copy_file(c, b.backing) : NULL;
         if (f != NULL) {
             f->image = true;
             f->below = depth > 0;
@@ -321,13 +322,13 @@ static int look_below(struct copy_files *c, const char *path, const char *format
     return RC_OK;
 }
 
-static int look_at_images(struct copy_files *c, const struct domain *d, struct err *e)
+static int inspect_images(struct copy_files *c, const struct domain *d, struct err *e)
 {
     int rc = RC_OK;
 
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &d->disks[i];
-        struct copy_file *f = k->below == 0 ? find(c, k->source) : NULL;
+        struct copy_file *f = k->below == 0 ? find_copy_file(c, k->source) : NULL;
         const char *format = image_format(k);
         uint64_t bytes = 0;
 
@@ -336,7 +337,7 @@ static int look_at_images(struct copy_files *c, const struct domain *d, struct e
             rc = copy_disk_size(k, &bytes, e);
             c->pace.total += bytes;
         } else if (f != NULL) {
-            rc = look_below(c, k->source, format, e);
+            rc = plan_backing_chain(c, k->source, format, e);
         }
     }
     return rc;
@@ -389,12 +390,12 @@ static int copy_files_open(struct copy_files *c, const char *const *names, size_
         struct copy_file *f = &c->v[c->n++];
 
         *f = (struct copy_file){.from = names[2 * i], .to = names[2 * i + 1], .in = -1, .out = -1};
-        f->bare = copy_disk_is_bare(f->from, f->to);
+        f->bare = copy_needs_convert(f->from, f->to);
         rc = open_original(f, e);
-        rc = rc == RC_OK ? check_place(f, e) : rc;
+        rc = rc == RC_OK ? check_destination(f, e) : rc;
         c->pace.total += f->folder || f->bare ? 0 : copy_data_size(&f->st);
     }
-    rc = rc == RC_OK ? look_at_images(c, d, e) : rc;
+    rc = rc == RC_OK ? inspect_images(c, d, e) : rc;
     for (size_t i = 0; i < c->n && rc == RC_OK; i++) {
         rc = c->v[i].folder || c->v[i].bare ? RC_OK : lock_original(&c->v[i], e);
         if (rc == RC_OK && c->v[i].image && !c->v[i].bare) {
@@ -408,7 +409,7 @@ static int copy_files_open(struct copy_files *c, const char *const *names, size_
 /* ---- copying ---- */
 
 /* Gives the copy the original's owner, mode and timestamps, and syncs it. */
-static int take_after(const struct copy_file *f, struct err *e)
+static int copy_file_attributes(const struct copy_file *f, struct err *e)
 {
     const struct timespec times[2] = {f->st.st_atim, f->st.st_mtim};
 
@@ -420,9 +421,9 @@ static int take_after(const struct copy_file *f, struct err *e)
     return fsync(f->out) == 0 ? RC_OK : err_set(e, RC_IO, "cannot write '%s': %s", f->to, strerror(errno));
 }
 
-static int make_copy(struct copy_file *f, bool *reused, struct err *e)
+static int create_copy_file(struct copy_file *f, bool *reused, struct err *e)
 {
-    int rc = volume_make_folders(f->to, e);
+    int rc = volume_make_parent_dirs(f->to, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -432,10 +433,10 @@ static int make_copy(struct copy_file *f, bool *reused, struct err *e)
     return f->made ? RC_OK : f->out;
 }
 
-static int copy_bare(struct copy_files *c, struct copy_file *f, struct err *e)
+static int copy_non_file_disk(struct copy_files *c, struct copy_file *f, struct err *e)
 {
     bool reused;
-    int rc = f->disk != NULL && !disk_is_bare(f->to) ? make_copy(f, &reused, e) : RC_OK;
+    int rc = f->disk != NULL && !disk_is_device_or_network(f->to) ? create_copy_file(f, &reused, e) : RC_OK;
 
     if (rc == RC_OK && f->disk != NULL) {
         rc = copy_disk(&c->pace, f->disk, f->to, &c->described[f - c->v], e);
@@ -446,7 +447,7 @@ static int copy_bare(struct copy_files *c, struct copy_file *f, struct err *e)
 static int copy_image(struct copy_files *c, struct copy_file *f, struct err *e)
 {
     bool reused = false;
-    int rc = make_copy(f, &reused, e);
+    int rc = create_copy_file(f, &reused, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -454,15 +455,15 @@ static int copy_image(struct copy_files *c, struct copy_file *f, struct err *e)
     (void)imagelock_take(f->out);
     rc = reused ? copy_all_changes(&c->pace, &(struct copy_pair){f->in, f->out, f->from, f->to}, e)
                 : copy_data(&c->pace, f->in, f->from, f->out, f->to, e);
-    rc = rc == RC_OK && f->leads_to[0] != '\0' ? image_put_below(f->to, f->leads_to, e) : rc;
-    rc = rc == RC_OK ? take_after(f, e) : rc;
+    rc = rc == RC_OK && f->leads_to[0] != '\0' ? image_set_backing_file(f->to, f->leads_to, e) : rc;
+    rc = rc == RC_OK ? copy_file_attributes(f, e) : rc;
     if (rc == RC_OK && f->image) {
-        reuse_remember(f->from, f->to);
+        reuse_record_kept_file(f->from, f->to);
     }
     return rc == RC_OK ? files_sync_folder(f->to, e) : rc;
 }
 
-/* Creates and syncs all copies. After an error, the caller removes them with copy_files_drop(). */
+/* Creates and syncs all copies. After an error, the caller removes them with copy_files_remove(). */
 static int copy_files_run(struct copy_files *c, struct err *e)
 {
     int rc = RC_OK;
@@ -471,31 +472,31 @@ static int copy_files_run(struct copy_files *c, struct err *e)
         struct copy_file *f = &c->v[i];
 
         if (f->bare) {
-            rc = copy_bare(c, f, e);
+            rc = copy_non_file_disk(c, f, e);
         } else if (!f->folder) {
             rc = copy_image(c, f, e);
         } else if (f->in >= 0) {
             f->made = true;
-            rc = firmware_folder_copy(f->from, f->to, e);
+            rc = firmware_dir_copy(f->from, f->to, e);
         }
     }
     return rc;
 }
 
 /* Removes the copies and directories that copy_files_run() created. */
-static void copy_files_drop(struct copy_files *c)
+static void copy_files_remove(struct copy_files *c)
 {
     for (size_t i = 0; i < c->n; i++) {
         struct copy_file *f = &c->v[i];
 
         if (f->made && f->folder) {
-            (void)firmware_folder_delete(f->to, NULL);
+            (void)firmware_dir_delete(f->to, NULL);
         } else if (f->made) {
             (void)unlink(f->to);
-            reuse_forget(f->to);
+            reuse_delete_record(f->to);
         }
         if (f->made) {
-            volume_drop_folders(f->to);
+            volume_remove_empty_dirs(f->to);
         }
         f->made = false;
     }
@@ -533,7 +534,7 @@ struct copy_state {
 };
 
 /* Sets *is if `path` has a .meta file, which marks it as a saved state, and then reads that file. */
-static int read_beside(struct copy_state *s, const char *path, bool *is, struct err *e)
+static int read_state_meta(struct copy_state *s, const char *path, bool *is, struct err *e)
 {
     char beside[PATH_MAX];
 
@@ -549,7 +550,7 @@ static int copy_state_read(struct copy_state *s, const char *const *names, size_
     int rc = RC_OK;
 
     for (size_t i = 0; i + 1 < n && rc == RC_OK && !is; i += 2) {
-        rc = read_beside(s, names[i], &is, e);
+        rc = read_state_meta(s, names[i], &is, e);
         if (is) {
             (void)snprintf(s->to, sizeof s->to, "%s.meta", names[i + 1]);
         }
@@ -579,7 +580,7 @@ static int copy_state_write(struct copy_state *s, const char *const *names, size
 }
 
 /* Removes the file that copy_state_write() wrote. */
-static void copy_state_drop(const struct copy_state *s)
+static void copy_state_remove(const struct copy_state *s)
 {
     if (s->to[0] != '\0') {
         (void)unlink(s->to);
@@ -593,14 +594,14 @@ static void copy_state_fini(struct copy_state *s)
 
 /* ---- the action `copy` ---- */
 
-static int fail(const struct err *e)
+static int fail_copy(const struct err *e)
 {
     return ocf_fail(OCF_ERR_GENERIC, "cannot copy the disks of VM '%s': %s%s%s; the VM is unchanged", vm.name,
                     e->msg, e->hint[0] ? "; " : "", e->hint);
 }
 
 /* Checks that the VM has no QEMU process that could still write to the files (C4). */
-static int check_off(struct err *e)
+static int check_vm_stopped(struct err *e)
 {
     int pid = qemu_find(vm.uuid);
 
@@ -620,19 +621,19 @@ static int copy_all(struct copy_files *c, const struct paths *names, struct err 
     rc = rc == RC_OK ? copy_files_run(c, e) : rc;
     rc = rc == RC_OK ? copy_state_write(&saved, names->v, names->n, e) : rc;
     rc = rc == RC_OK && bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled") : rc;
-    rc = rc == RC_OK ? vm_tell_renamed(names->v, names->n, c->described, e) : rc;
+    rc = rc == RC_OK ? vm_report_renamed_files(names->v, names->n, c->described, e) : rc;
     if (rc != RC_OK) {
-        copy_state_drop(&saved);
+        copy_state_remove(&saved);
     }
     return rc;
 }
 
-static int copy(struct action *a)
+static int run_copy(struct action *a)
 {
     struct copy_files c = {.v = NULL};
     struct err e = ERR_INIT;
     long began = ocf_now_ms();
-    int rc = check_off(&e);
+    int rc = check_vm_stopped(&e);
 
     rc = rc == RC_OK ? copy_files_open(&c, a->paths.v, a->paths.n, &vm.domain, &e) : rc;
     c.pace.limit = (uint64_t)ocf_int("limit");
@@ -643,10 +644,10 @@ static int copy(struct action *a)
         ocf_say("copied: bytes=%" PRIu64 " ms=%ld shared=%" PRIu64 " unchanged=%" PRIu64, bytes,
                 ocf_now_ms() - began, c.pace.done > bytes ? c.pace.done - bytes : 0, c.pace.unchanged);
     } else {
-        copy_files_drop(&c);
+        copy_files_remove(&c);
     }
     copy_files_fini(&c);
-    return rc == RC_OK ? OCF_SUCCESS : fail(&e);
+    return rc == RC_OK ? OCF_SUCCESS : fail_copy(&e);
 }
 
 static int prepare_copy(struct action *a)
@@ -663,7 +664,7 @@ const struct action_row action_copy = {
                    "that refers to the copies.",
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LOCK,
     .prepare = prepare_copy,
-    .run = copy,
+    .run = run_copy,
 };
 
 /* ---- the action `make_disks` ---- */
@@ -672,7 +673,7 @@ const struct action_row action_copy = {
 
 /* Gets the disk's virtual size. For a running VM this asks libvirt, because QEMU's image may differ from
  * the one in the definition (D1). */
-static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *bytes, struct err *e)
+static int get_disk_size(virDomainPtr dom, const struct domain_disk *k, uint64_t *bytes, struct err *e)
 {
     virDomainBlockInfo info;
 
@@ -688,11 +689,11 @@ static int size_of(virDomainPtr dom, const struct domain_disk *k, uint64_t *byte
 }
 
 /* Returns the block device or network disk that the image moves to, or NULL if there is none. */
-static const char *new_place(const struct paths *names, const char *image)
+static const char *find_non_file_target(const struct paths *names, const char *image)
 {
     for (size_t i = 0; i + 1 < names->n; i += 2) {
         if ((strcmp(names->v[i], image) == 0 || files_same(names->v[i], image)) &&
-            disk_is_bare(names->v[i + 1])) {
+            disk_is_device_or_network(names->v[i + 1])) {
             return names->v[i + 1];
         }
     }
@@ -700,13 +701,13 @@ static const char *new_place(const struct paths *names, const char *image)
 }
 
 /* Estimates how many bytes a copy of the disk writes. bytes is the disk's virtual size. */
-static uint64_t data_of(const struct domain_disk *k, uint64_t bytes)
+static uint64_t estimate_data_bytes(const struct domain_disk *k, uint64_t bytes)
 {
-    struct image_below b;
+    struct image_backing b;
     struct stat st;
 
     return stat(k->source, &st) == 0 && S_ISREG(st.st_mode) &&
-                   image_read(k->source, image_format(k), &b) == RC_OK && b.backing[0] == '\0'
+                   image_read_backing(k->source, image_format(k), &b) == RC_OK && b.backing[0] == '\0'
                ? copy_data_size(&st)
                : bytes;
 }
@@ -727,25 +728,25 @@ static int check_distinct(const struct paths *names, const char *to, struct err 
 
 /* Prepares a target for each disk that moves. Backing files get no target, because they are merged into
  * the copy. */
-static int make_all(struct action *a, const struct domain *d)
+static int prepare_all_targets(struct action *a, const struct domain *d)
 {
     int rc = RC_OK;
 
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &d->disks[i];
-        const char *to = k->below == 0 ? new_place(&a->paths, k->source) : NULL;
+        const char *to = k->below == 0 ? find_non_file_target(&a->paths, k->source) : NULL;
         uint64_t bytes = 0;
 
         if (to != NULL) {
-            rc = size_of(a->dom, k, &bytes, &a->error);
+            rc = get_disk_size(a->dom, k, &bytes, &a->error);
             rc = rc == RC_OK ? check_distinct(&a->paths, to, &a->error) : rc;
-            rc = rc == RC_OK ? target_prepare(to, bytes, data_of(k, bytes), &a->error) : rc;
+            rc = rc == RC_OK ? target_prepare(to, bytes, estimate_data_bytes(k, bytes), &a->error) : rc;
         }
     }
     return rc;
 }
 
-static void say_state(const struct action *a)
+static void print_vm_state(const struct action *a)
 {
     if (a->dom != NULL) {
         ocf_say("state: %s", virt_state_word(virt_state(a->dom)));
@@ -754,15 +755,15 @@ static void say_state(const struct action *a)
 
 static int make_disks(struct action *a)
 {
-    int rc = make_all(a, a->dom != NULL ? &a->live : &vm.domain);
+    int rc = prepare_all_targets(a, a->dom != NULL ? &a->live : &vm.domain);
 
-    say_state(a);
+    print_vm_state(a);
     return rc;
 }
 
 static int unmet_make_disks(struct action *a, enum action_unmet what)
 {
-    say_state(a);
+    print_vm_state(a);
     return what == UNMET_LOOKUP
                ? err_set(&a->error, RC_FAILED, "cannot get the VM's state from libvirt: %s", virt_why())
                : action_unmet(a, what);

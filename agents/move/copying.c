@@ -11,22 +11,22 @@
 #include "base/ocf.h"
 #include "vm/vm.h"
 
-#define STOP_MS      300   /* QEMU's default downtime */
-#define STALLED_MS   15000 /* after this long without data, try another network */
-#define FIGURES_MS   500   /* wait for the final statistics */
-#define BUSY_PERCENT 40
+#define DEFAULT_DOWNTIME_MS 300   /* QEMU's default downtime */
+#define STALLED_MS          15000 /* after this long without data, try another network */
+#define FINAL_STATS_MS      500   /* wait for the final statistics */
+#define BUSY_PERCENT        40
 
 /* Enables auto-converge, which QEMU accepts only at the start of a migration. Throttling starts at one
  * percent, until steer.c raises it. */
-static int add_slow(virTypedParameterPtr *params, int *n, int *max)
+static int add_auto_converge_params(virTypedParameterPtr *params, int *n, int *max)
 {
     int rc = virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_AUTO_CONVERGE_INITIAL, 1);
 
     return rc == 0 ? virTypedParamsAddInt(params, n, max, VIR_MIGRATE_PARAM_AUTO_CONVERGE_INCREMENT, 1) : rc;
 }
 
-static int add_limit(const struct copying *c, unsigned long long mib_s, virTypedParameterPtr *params, int *n,
-                     int *max)
+static int add_bandwidth_params(const struct copying *c, unsigned long long mib_s,
+                                virTypedParameterPtr *params, int *n, int *max)
 {
     int rc = virTypedParamsAddULLong(params, n, max, VIR_MIGRATE_PARAM_BANDWIDTH, mib_s);
 
@@ -35,7 +35,7 @@ static int add_limit(const struct copying *c, unsigned long long mib_s, virTyped
                : rc;
 }
 
-static unsigned flags_of(const struct copying *c)
+static unsigned migration_flags(const struct copying *c)
 {
     unsigned flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER;
 
@@ -70,7 +70,7 @@ static void find_data_uri(const struct copying *c, char out[600])
 
 /* Saves libvirt's error in c->why. If the target's hook refused the VM, keeps only the hook's reason,
  * without the command line that libvirt puts before it. */
-static void keep_reason(struct copying *c)
+static void save_libvirt_error(struct copying *c)
 {
     static const char mark[] = "ocf-exit-reason:";
     const char *why = virt_why(), *own = strstr(why, mark);
@@ -83,10 +83,10 @@ static void keep_reason(struct copying *c)
     (void)snprintf(c->why, sizeof c->why, "%.*s", (int)strcspn(own, "\n"), own);
 }
 
-static int perform(void *arg)
+static int perform_migration(void *arg)
 {
     struct copying *c = arg;
-    unsigned flags = flags_of(c);
+    unsigned flags = migration_flags(c);
     virTypedParameterPtr params = NULL;
     int n = 0, max = 0, rc = 0;
     char uri[600];
@@ -95,18 +95,18 @@ static int perform(void *arg)
     if (uri[0] != '\0' && !c->route.tunnelled) {
         rc = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_URI, uri);
     }
-    rc = rc == 0 ? lanes_put_host(&c->lanes, &c->route, &params, &n, &max) : rc;
+    rc = rc == 0 ? lanes_add_tls_destination(&c->lanes, &c->route, &params, &n, &max) : rc;
     if (rc == 0 && c->xml != NULL) {
         rc = virTypedParamsAddString(&params, &n, &max, VIR_MIGRATE_PARAM_DEST_XML, c->xml);
     }
     if (rc == 0 && c->limit_mib != 0) {
-        rc = add_limit(c, c->limit_mib, &params, &n, &max);
+        rc = add_bandwidth_params(c, c->limit_mib, &params, &n, &max);
     }
     if (rc == 0 && c->steer.may_slow) {
-        rc = add_slow(&params, &n, &max);
+        rc = add_auto_converge_params(&params, &n, &max);
     }
     if (rc == 0) {
-        rc = method_add(c->method, &flags, &params, &n, &max);
+        rc = method_add_params(c->method, &flags, &params, &n, &max);
     }
     if (rc == 0 && !c->resumes) { /* reset the previous migration's value */
         rc = virDomainMigrateSetMaxDowntime(c->dom, c->steer.stop_ms, 0);
@@ -116,7 +116,7 @@ static int perform(void *arg)
     }
     if (rc < 0) {
         c->code = virGetLastErrorCode();
-        keep_reason(c);
+        save_libvirt_error(c);
     }
     virTypedParamsFree(params, n);
     return rc;
@@ -132,7 +132,7 @@ static bool wants_post_copy(const struct copying *c)
 
 /* Limits the downtime and disables throttling, because a member of a guest cluster must not miss a
  * heartbeat (G1). */
-static void keep_heartbeat(struct steer *s, uint32_t heartbeat_ms)
+static void limit_for_guest_heartbeat(struct steer *s, uint32_t heartbeat_ms)
 {
     s->stop_max_ms = s->stop_max_ms < heartbeat_ms / 3 ? s->stop_max_ms : heartbeat_ms / 3;
     s->stop_ms = s->stop_ms < s->stop_max_ms ? s->stop_ms : s->stop_max_ms;
@@ -150,23 +150,23 @@ static void steer_begin(struct copying *c, virDomainPtr dom, long until)
 {
     c->steer = (struct steer){.dom = dom, .until = until};
     c->steer.stop_ms = (uint32_t)ocf_int("migrate_max_downtime_ms");
-    c->steer.stop_ms = c->steer.stop_ms != 0 ? c->steer.stop_ms : STOP_MS;
+    c->steer.stop_ms = c->steer.stop_ms != 0 ? c->steer.stop_ms : DEFAULT_DOWNTIME_MS;
     c->steer.stop_max_ms = (uint32_t)ocf_int("migrate_stop_max_ms");
     c->steer.may_slow = ocf_bool("migrate_auto_converge");
     if (ocf_int("heartbeat_ms") > 0) {
-        keep_heartbeat(&c->steer, (uint32_t)ocf_int("heartbeat_ms"));
+        limit_for_guest_heartbeat(&c->steer, (uint32_t)ocf_int("heartbeat_ms"));
     }
     c->steer.may_post_copy = wants_post_copy(c) && !method_is_parallel(c->method) && c->method != METHOD_RDMA;
     c->steer.may_pack = c->may_pack;
     c->steer.may_change_network = uses_networks(c);
     c->steer.compresses = method_compresses(c->method) && ocf_int("heartbeat_ms") == 0;
-    share_begin(&c->steer.share, &c->lanes, dom);
+    bandwidth_share_init(&c->steer.share, &c->lanes, dom);
     c->limit_mib = c->steer.share.mib;
 }
 
 int copying_check(struct copying *c, virDomainPtr dom, struct err *e)
 {
-    c->transport = transport_from(ocf_get("migrate_method"));
+    c->transport = transport_parse(ocf_get("migrate_method"));
     if (c->transport == TRANSPORT_COUNT) {
         return err_set(e, RC_USAGE, "invalid parameter 'migrate_method' ('%.100s'): expected %s",
                        ocf_get("migrate_method"), TRANSPORT_WORDS);
@@ -199,7 +199,7 @@ static bool cpus_are_busy(void)
  * what it lacks. */
 static struct method_facts method_facts(const struct copying *c)
 {
-    return (struct method_facts){.mt = steer_qemu_offers(c->dom, "compress"),
+    return (struct method_facts){.mt = steer_qemu_has_capability(c->dom, "compress"),
                                  .streams = !c->route.tunnelled && !wants_post_copy(c)};
 }
 
@@ -213,12 +213,12 @@ static void use_slow_link_method(struct copying *c)
 
 /* Compresses from the start if earlier migrations showed that the network link is slow. Otherwise steer.c
  * detects a slow link after some data has been sent. */
-static void pack_from_the_beginning(struct copying *c, virDomainPtr dom)
+static void compress_if_link_is_slow(struct copying *c, virDomainPtr dom)
 {
     unsigned long long kib_s = (unsigned long long)ocf_int("migrate_line_kib_s");
 
-    if (kib_s != 0 && transport_should_pack(kib_s * 1024, virt_memory_stat(dom, VIR_DOMAIN_MEMORY_STAT_RSS) *
-                                                              1000 / kib_s)) {
+    if (kib_s != 0 && transport_should_compress(
+                          kib_s * 1024, virt_memory_stat(dom, VIR_DOMAIN_MEMORY_STAT_RSS) * 1000 / kib_s)) {
         use_slow_link_method(c);
         ocf_say("progress: step: compressing memory because the network link is slow (%.1f MiB/s)",
                 (double)kib_s / 1024);
@@ -234,18 +234,19 @@ static void choose_method(struct copying *c, virDomainPtr dom)
     /* Compressing all memory adds up to a second of downtime, too much for a guest cluster (G1). */
     c->may_pack = ocf_int("heartbeat_ms") == 0 && (c->transport == TRANSPORT_COMPRESSED ||
                                                    (c->transport == TRANSPORT_AUTO && !cpus_are_busy()));
-    c->method = method_of(c->transport == TRANSPORT_AUTO ? transport_choose(&facts) : c->transport);
+    c->method =
+        method_for_transport(c->transport == TRANSPORT_AUTO ? transport_choose(&facts) : c->transport);
     if (c->may_pack) {
-        pack_from_the_beginning(c, dom);
+        compress_if_link_is_slow(c, dom);
     }
 }
 
-static bool goes_by_next_method(struct copying *c)
+static bool fall_back_to_next_method(struct copying *c)
 {
     enum method refused = c->method;
     struct method_facts facts;
 
-    if (refused == METHOD_SINGLE || !method_is_refusal(c->code, c->why)) {
+    if (refused == METHOD_SINGLE || !method_error_is_unsupported(c->code, c->why)) {
         return false;
     }
     facts = method_facts(c);
@@ -257,7 +258,7 @@ static bool goes_by_next_method(struct copying *c)
 
 /* Disables post-copy and returns true if the target refused it. By default, Linux lets only root use
  * userfaultfd. */
-static bool goes_without_post_copy(struct copying *c)
+static bool fall_back_to_pre_copy(struct copying *c)
 {
     if (!c->steer.may_post_copy || strstr(c->why, "Postcopy is not supported") == NULL) {
         return false;
@@ -269,7 +270,7 @@ static bool goes_without_post_copy(struct copying *c)
     return true;
 }
 
-static bool changes_network(struct copying *c)
+static bool switch_network_if_assigned(struct copying *c)
 {
     if (c->steer.changes_network) {
         ocf_say("progress: step: restarting the migration on network '%s', because the available networks "
@@ -283,11 +284,11 @@ static bool changes_network(struct copying *c)
 /* Returns true if another attempt should follow: without post-copy, with another method, or on another
  * network. After a failure, the VM must not have switched over, must run here, and must be absent on the
  * target (C5). */
-static bool tries_again(struct copying *c, enum job_end end, long until)
+static bool prepare_retry(struct copying *c, enum job_end end, long until)
 {
-    bool stalled = end == JOB_TIMED_OUT && c->steer.why[0] == '\0' && !c->steer.slow_line;
+    bool stalled = end == JOB_TIMED_OUT && c->steer.why[0] == '\0' && !c->steer.slow_link;
 
-    if (end == JOB_TIMED_OUT && c->steer.slow_line) { /* a new method needs a new migration */
+    if (end == JOB_TIMED_OUT && c->steer.slow_link) { /* a new method needs a new migration */
         use_slow_link_method(c);
         return true;
     }
@@ -300,10 +301,10 @@ static bool tries_again(struct copying *c, enum job_end end, long until)
     if (vm_state_afterwards() != VIRT_RUNNING || vm_state_at(c->route.uri) != VIRT_ABSENT) {
         return false;
     }
-    if (changes_network(c) || goes_without_post_copy(c)) {
+    if (switch_network_if_assigned(c) || fall_back_to_pre_copy(c)) {
         return true;
     }
-    if (!stalled && goes_by_next_method(c)) {
+    if (!stalled && fall_back_to_next_method(c)) {
         return true;
     }
     return lanes_next(&c->lanes, stalled ? "stopped transferring data" : c->why);
@@ -311,25 +312,25 @@ static bool tries_again(struct copying *c, enum job_end end, long until)
 
 /* Resumes a post-copy migration after a network failure (C5). Each failed attempt moves on to the next
  * network. */
-static enum job_end resume(struct copying *c, const struct job_watch *watch, enum job_end end,
-                           long long *remaining)
+static enum job_end resume_post_copy(struct copying *c, const struct job_watch *watch, enum job_end end,
+                                     long long *remaining)
 {
     char given_up[100] = "", last[sizeof c->why];
 
     while (end != JOB_DONE && c->steer.switched &&
-           post_copy_await(&c->steer, c->route.uri, given_up, sizeof given_up)) {
+           post_copy_await_resumable(&c->steer, c->route.uri, given_up, sizeof given_up)) {
         if (!c->resumes) {
             ocf_say("progress: step: the network link failed during post-copy; the guest may freeze for up "
                     "to %s until the migration resumes",
                     duration_text(POST_COPY_STALL_MS).text);
         }
         c->resumes = true;
-        end = job_run_watched(c->steer.dom, perform, c, watch, remaining);
+        end = job_run_watched(c->steer.dom, perform_migration, c, watch, remaining);
         if (end == JOB_DONE) {
             ocf_say("progress: step: the migration resumed after the network failure, and all memory has "
                     "been transferred");
         } else if (lanes_next(&c->lanes, c->why)) {
-            share_begin(&c->steer.share, &c->lanes, c->steer.dom);
+            bandwidth_share_init(&c->steer.share, &c->lanes, c->steer.dom);
             c->limit_mib = c->steer.share.mib;
         }
     }
@@ -359,20 +360,20 @@ enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target
     beside = virt_beside(dom);
     pace_await_last(beside);
     choose_method(c, dom);
-    lanes_read(&c->lanes, uses_networks(c) ? ocf_get("migration_networks") : "");
-    lanes_try(&c->lanes);
+    lanes_parse(&c->lanes, uses_networks(c) ? ocf_get("migration_networks") : "");
+    lanes_sort_by_reachability(&c->lanes);
     do {
         watch.stalled_ms = lanes_are_left(&c->lanes) ? STALLED_MS : 0;
         steer_begin(c, beside, until);
-        end = job_run_watched(beside, perform, c, &watch, remaining);
-        if (!method_packs(c->method) && c->steer.rate_max != 0) {
-            c->line = c->steer.rate_max;
+        end = job_run_watched(beside, perform_migration, c, &watch, remaining);
+        if (!method_compresses_all(c->method) && c->steer.rate_max != 0) {
+            c->link_rate = c->steer.rate_max;
         }
-    } while (tries_again(c, end, until));
-    return resume(c, &watch, end, remaining);
+    } while (prepare_retry(c, end, until));
+    return resume_post_copy(c, &watch, end, remaining);
 }
 
-static void end_half(virConnectPtr conn)
+static void destroy_if_crashed(virConnectPtr conn)
 {
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, vm.uuid);
 
@@ -386,20 +387,20 @@ static void end_half(virConnectPtr conn)
  * the disks. Both sides are destroyed, so that the VM is restarted (C5). If the target does not respond,
  * its claim stays until it is fenced.
  */
-void copying_end_halves(struct copying *c)
+void copying_destroy_both_sides(struct copying *c)
 {
     AUTO_CONNECTION virConnectPtr there = NULL;
 
-    end_half(virDomainGetConnect(c->dom));
+    destroy_if_crashed(virDomainGetConnect(c->dom));
     if (virt_open(c->route.uri, false, &there, NULL) == RC_OK) {
-        end_half(there);
+        destroy_if_crashed(there);
     }
 }
 
-void copying_say_moved(struct copying *c, long began)
+void copying_print_stats(struct copying *c, long began)
 {
-    ocf_say("transport: %s", channel_taken(&c->route, c->method == METHOD_RDMA));
-    lanes_say(&c->lanes);
-    pace_take_last(&c->steer.pace, FIGURES_MS);
-    pace_say_moved(&c->steer.pace, ocf_now_ms() - began, c->line, method_packs(c->method));
+    ocf_say("transport: %s", channel_used_name(&c->route, c->method == METHOD_RDMA));
+    lanes_print_used(&c->lanes);
+    pace_take_last(&c->steer.pace, FINAL_STATS_MS);
+    pace_say_moved(&c->steer.pace, ocf_now_ms() - began, c->link_rate, method_compresses_all(c->method));
 }

@@ -28,12 +28,12 @@ struct copying {
     unsigned long limit_mib; /* initial bandwidth limit in MiB/s; 0: none */
     virDomainPtr dom;
     const char *target;
-    enum transport transport; /* the operator's choice */
-    enum method method;       /* the method of the current attempt */
-    bool may_pack;            /* may switch to method_for_slow_link() */
-    bool resumes;             /* this attempt resumes an interrupted post-copy */
-    bool no_post_copy;        /* the target's kernel does not allow post-copy */
-    unsigned long long line;  /* peak uncompressed bytes per second; 0: unknown */
+    enum transport transport;     /* the operator's choice */
+    enum method method;           /* the method of the current attempt */
+    bool may_pack;                /* may switch to method_for_slow_link() */
+    bool resumes;                 /* this attempt resumes an interrupted post-copy */
+    bool no_post_copy;            /* the target's kernel does not allow post-copy */
+    unsigned long long link_rate; /* peak uncompressed bytes per second; 0: unknown */
 };
 
 /* Expands the %s in the URI parameter `param` to the node's name. Returns an OCF code. Defined in
@@ -45,8 +45,8 @@ int copying_check(struct copying *c, virDomainPtr dom, struct err *e);
 enum job_end copying_run(struct copying *c, virDomainPtr dom, const char *target, long until,
                          long long *remaining);
 /* Stops both copies of the VM after a failed post-copy migration (C5). */
-void copying_end_halves(struct copying *c);
+void copying_destroy_both_sides(struct copying *c);
 /* Prints the statistics of a successful migration that started at `began`: "migrated: total_ms=…". */
-void copying_say_moved(struct copying *c, long began);
+void copying_print_stats(struct copying *c, long began);
 
 #endif

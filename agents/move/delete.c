@@ -26,21 +26,22 @@
 #define STATE_MS  1000
 
 /* A file, directory or disk to delete. */
-struct waste {
+struct delete_candidate {
     const char *path;
     bool there;
     struct stat st;
     struct err why; /* the reason to keep it; deleted if why.rc is RC_OK */
 };
 
-static struct waste waste[PATHS_MAX];
+static struct delete_candidate candidates[PATHS_MAX];
 static size_t n_waste;
 static struct base_image bases[PATHS_MAX];
 
-static void keep(struct waste *w, int rc, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+static void mark_kept(struct delete_candidate *w, int rc, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* Marks the file as not to be deleted. Only the first reason is recorded. */
-static void keep(struct waste *w, int rc, const char *fmt, ...)
+static void mark_kept(struct delete_candidate *w, int rc, const char *fmt, ...)
 {
     char why[PATH_MAX];
     va_list ap;
@@ -60,13 +61,15 @@ static void keep_file(const char *path)
     struct stat st;
 
     for (size_t i = 0; i < n_waste; i++) {
-        if (disk_is_bare(path) && strcmp(waste[i].path, path) == 0) {
-            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to this disk");
+        if (disk_is_device_or_network(path) && strcmp(candidates[i].path, path) == 0) {
+            mark_kept(&candidates[i], RC_REFUSED, "the VM's definition still refers to this disk");
         }
     }
     for (size_t i = 0; *path == '/' && stat(path, &st) == 0 && i < n_waste; i++) {
-        if (waste[i].there && waste[i].st.st_dev == st.st_dev && waste[i].st.st_ino == st.st_ino) {
-            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to the file as '%s'", path);
+        if (candidates[i].there && candidates[i].st.st_dev == st.st_dev &&
+            candidates[i].st.st_ino == st.st_ino) {
+            mark_kept(&candidates[i], RC_REFUSED, "the VM's definition still refers to the file as '%s'",
+                      path);
         }
     }
 }
@@ -74,7 +77,7 @@ static void keep_file(const char *path)
 static void keep_chain(const struct domain_disk *k)
 {
     char path[PATH_MAX], format[32];
-    struct image_below b;
+    struct image_backing b;
 
     (void)snprintf(path, sizeof path, "%s", k->source);
     (void)snprintf(format, sizeof format, "%s", image_format(k));
@@ -83,7 +86,7 @@ static void keep_chain(const struct domain_disk *k)
     }
     for (int depth = 0; *path == '/' && depth < IMAGE_CHAIN_MAX; depth++) {
         keep_file(path);
-        (void)image_read(path, format, &b);
+        (void)image_read_backing(path, format, &b);
         keep_file(b.data);
         (void)snprintf(path, sizeof path, "%s", b.backing);
         (void)snprintf(format, sizeof format, "%s", b.format);
@@ -91,13 +94,14 @@ static void keep_chain(const struct domain_disk *k)
 }
 
 /* Keeps a firmware directory if it contains `path`, a file that the definition names. */
-static void keep_folder(const char *path)
+static void keep_firmware_dir(const char *path)
 {
     for (size_t i = 0; i < n_waste; i++) {
-        size_t len = strlen(waste[i].path);
+        size_t len = strlen(candidates[i].path);
 
-        if (strncmp(path, waste[i].path, len) == 0 && path[len] == '/') {
-            keep(&waste[i], RC_REFUSED, "the VM's definition still refers to '%s' in this directory", path);
+        if (strncmp(path, candidates[i].path, len) == 0 && path[len] == '/') {
+            mark_kept(&candidates[i], RC_REFUSED,
+                      "the VM's definition still refers to '%s' in this directory", path);
         }
     }
 }
@@ -107,14 +111,14 @@ static void keep_folder(const char *path)
 static bool is_left_behind(const struct domain_disk *k)
 {
     for (size_t i = 0; ocf_bool("gone") && i < n_waste; i++) {
-        if (strcmp(waste[i].path, k->source) == 0) {
+        if (strcmp(candidates[i].path, k->source) == 0) {
             return true;
         }
     }
     return false;
 }
 
-static void keep_what_it_has(const struct domain *d)
+static void keep_files_in_definition(const struct domain *d)
 {
     const struct domain_device *tpm = firmware_tpm(d);
 
@@ -123,48 +127,49 @@ static void keep_what_it_has(const struct domain *d)
             keep_chain(&d->disks[i]);
         }
     }
-    keep_file(firmware_variables(d));
-    keep_folder(firmware_variables(d));
-    keep_folder(tpm != NULL ? tpm->source : "");
+    keep_file(firmware_variables_path(d));
+    keep_firmware_dir(firmware_variables_path(d));
+    keep_firmware_dir(tpm != NULL ? tpm->source : "");
 }
 
 /* ---- checks of single files ---- */
 
-static void check_file(struct waste *w)
+static void check_file_unused(struct delete_candidate *w)
 {
     int used = imagelock_is_used(w->path);
 
     if (used == 1) {
-        keep(w, RC_BUSY, "the file is open in a QEMU process or an unfinished copy");
+        mark_kept(w, RC_BUSY, "the file is open in a QEMU process or an unfinished copy");
     } else if (used < 0) {
-        keep(w, RC_IO, "cannot check whether the file is in use: %s", strerror(errno));
+        mark_kept(w, RC_IO, "cannot check whether the file is in use: %s", strerror(errno));
     }
 }
 
-static void check(struct waste *w)
+static void check_deletable(struct delete_candidate *w)
 {
     char volume[PATH_MAX];
 
-    if (disk_is_bare(w->path)) {
+    if (disk_is_device_or_network(w->path)) {
         return; /* target_remove() checks its owner and users */
     }
     if (!volume_of(w->path, volume)) {
-        keep(w, RC_REFUSED, "the file is not on a cluster volume");
+        mark_kept(w, RC_REFUSED, "the file is not on a cluster volume");
     } else if (!volume_is_mounted(volume)) {
-        keep(w, RC_BUSY, "volume '%s' is not mounted on this host", volume);
+        mark_kept(w, RC_BUSY, "volume '%s' is not mounted on this host", volume);
     } else if (lstat(w->path, &w->st) < 0) {
         if (errno != ENOENT && errno != ENOTDIR) {
-            keep(w, RC_IO, "cannot access the file: %s", strerror(errno));
+            mark_kept(w, RC_IO, "cannot access the file: %s", strerror(errno));
         }
     } else if (S_ISREG(w->st.st_mode)) {
         w->there = true;
-        check_file(w);
-    } else if (S_ISDIR(w->st.st_mode) && firmware_folder_is(w->path)) {
+        check_file_unused(w);
+    } else if (S_ISDIR(w->st.st_mode) && firmware_dir_is_of_vm(w->path)) {
         w->there = true;
     } else {
-        keep(w, RC_REFUSED, "%s",
-             S_ISLNK(w->st.st_mode) ? "the file is a symbolic link, and its target may be in use elsewhere"
-                                    : "not a regular file");
+        mark_kept(w, RC_REFUSED, "%s",
+                  S_ISLNK(w->st.st_mode)
+                      ? "the file is a symbolic link, and its target may be in use elsewhere"
+                      : "not a regular file");
     }
 }
 
@@ -176,11 +181,12 @@ static void keep_backing_files(void)
     bool more = true;
 
     for (size_t i = 0; i < n_waste; i++) {
-        if (waste[i].there && S_ISREG(waste[i].st.st_mode) && bases[i].above[0] != '\0') {
-            keep(&waste[i], RC_REFUSED, "image '%s' uses the file as its backing file", bases[i].above);
-        } else if (waste[i].there && S_ISREG(waste[i].st.st_mode) && rc != RC_OK) {
-            keep(&waste[i], RC_IO, "cannot check whether another image uses the file as its backing file: %s",
-                 e.msg);
+        if (candidates[i].there && S_ISREG(candidates[i].st.st_mode) && bases[i].above[0] != '\0') {
+            mark_kept(&candidates[i], RC_REFUSED, "image '%s' uses the file as its backing file",
+                      bases[i].above);
+        } else if (candidates[i].there && S_ISREG(candidates[i].st.st_mode) && rc != RC_OK) {
+            mark_kept(&candidates[i], RC_IO,
+                      "cannot check whether another image uses the file as its backing file: %s", e.msg);
         }
     }
     while (more) {
@@ -188,9 +194,10 @@ static void keep_backing_files(void)
         for (size_t i = 0; i < n_waste; i++) {
             size_t on = bases[i].on;
 
-            if (waste[i].why.rc == RC_OK && on > 0 && waste[on - 1].why.rc != RC_OK) {
-                keep(&waste[i], waste[on - 1].why.rc,
-                     "image '%s' was not deleted and uses the file as its backing file", waste[on - 1].path);
+            if (candidates[i].why.rc == RC_OK && on > 0 && candidates[on - 1].why.rc != RC_OK) {
+                mark_kept(&candidates[i], candidates[on - 1].why.rc,
+                          "image '%s' was not deleted and uses the file as its backing file",
+                          candidates[on - 1].path);
                 more = true;
             }
         }
@@ -199,28 +206,28 @@ static void keep_backing_files(void)
 
 /* ---- the action ---- */
 
-static void drop(struct waste *w)
+static void delete_one(struct delete_candidate *w)
 {
     char beside[PATH_MAX];
     int rc = RC_OK;
 
-    if (disk_is_bare(w->path)) {
+    if (disk_is_device_or_network(w->path)) {
         rc = target_remove(w->path, &w->why);
     } else if (w->there && S_ISDIR(w->st.st_mode)) {
-        rc = firmware_folder_delete(w->path, &w->why);
+        rc = firmware_dir_delete(w->path, &w->why);
     } else if (w->there) {
         rc = unlink(w->path) == 0 || errno == ENOENT
                  ? files_sync_folder(w->path, &w->why)
                  : err_set(&w->why, RC_IO, "cannot delete the file: %s", strerror(errno));
     }
-    if (rc == RC_OK && !disk_is_bare(w->path) &&
+    if (rc == RC_OK && !disk_is_device_or_network(w->path) &&
         snprintf(beside, sizeof beside, "%s.meta", w->path) < (int)sizeof beside) {
         (void)unlink(beside); /* a saved state's .meta file */
-        reuse_forget(w->path);
+        reuse_delete_record(w->path);
     }
     if (rc == RC_OK) {
         w->why.rc = RC_OK;
-        volume_drop_folders(w->path);
+        volume_remove_empty_dirs(w->path);
         ocf_say("deleted: %s", w->path);
     }
 }
@@ -239,7 +246,7 @@ static int check_running(void)
 
 /* Prints the state of a running VM. Otherwise clusterd would run a second agent to get the state, which
  * delays the storage migration. */
-static void say_running(void)
+static void print_state_if_running(void)
 {
     CLEANUP(buf_fini) struct buf ignored = BUF_INIT;
 
@@ -250,42 +257,42 @@ static void say_running(void)
 
 /* Fills `waste` from paths. Also adds the overlay that is left beside a copy if the host crashed while
  * switching the VM to that copy. */
-static void list_waste(const struct paths *paths)
+static void list_candidates(const struct paths *paths)
 {
     static char *overlays[PATHS_MAX];
 
     for (n_waste = 0; n_waste < paths->n; n_waste++) {
-        waste[n_waste].path = paths->v[n_waste];
+        candidates[n_waste].path = paths->v[n_waste];
     }
     for (size_t i = 0; i < paths->n && n_waste < PATHS_MAX; i++) {
-        if (!disk_is_bare(paths->v[i]) && asprintf(&overlays[i], "%s" SWITCH_SUFFIX, paths->v[i]) > 0 &&
-            access(overlays[i], F_OK) == 0) {
-            waste[n_waste++].path = overlays[i];
+        if (!disk_is_device_or_network(paths->v[i]) &&
+            asprintf(&overlays[i], "%s" SWITCH_SUFFIX, paths->v[i]) > 0 && access(overlays[i], F_OK) == 0) {
+            candidates[n_waste++].path = overlays[i];
         }
     }
 }
 
 static int delete_files(struct action *a)
 {
-    const struct waste *first = NULL;
+    const struct delete_candidate *first = NULL;
     bool has_files = false;
     size_t n = 0;
 
-    list_waste(&a->paths);
+    list_candidates(&a->paths);
     for (size_t i = 0; i < n_waste; i++) {
-        check(&waste[i]);
-        has_files = has_files || (waste[i].there && S_ISREG(waste[i].st.st_mode));
-        bases[i] = (struct base_image){.dev = waste[i].st.st_dev, .ino = waste[i].st.st_ino};
+        check_deletable(&candidates[i]);
+        has_files = has_files || (candidates[i].there && S_ISREG(candidates[i].st.st_mode));
+        bases[i] = (struct base_image){.dev = candidates[i].st.st_dev, .ino = candidates[i].st.st_ino};
     }
-    keep_what_it_has(&vm.domain);
+    keep_files_in_definition(&vm.domain);
     if (has_files) { /* the scan reads the header of every file on every volume */
         keep_backing_files();
     }
     for (size_t i = 0; i < n_waste; i++) {
-        struct waste *w = &waste[i];
+        struct delete_candidate *w = &candidates[i];
 
         if (w->why.rc == RC_OK) {
-            drop(w);
+            delete_one(w);
         }
         if (w->why.rc != RC_OK) {
             ocf_say("stays: %s: %s", w->path, w->why.msg);
@@ -294,7 +301,7 @@ static int delete_files(struct action *a)
         }
     }
     if (first == NULL || first->why.rc == RC_REFUSED) {
-        say_running();
+        print_state_if_running();
         return OCF_SUCCESS; /* a retry would not change the result */
     }
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s': %zu old file%s could not be deleted: '%s': %s", vm.name, n,

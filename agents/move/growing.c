@@ -24,7 +24,7 @@
 
 static const char *const words[] = {"grows", "whole", "given-up"};
 
-void growing_format(const struct growing *g, uint8_t block[GROWING_BLOCK])
+void growing_format_progress(const struct growing *g, uint8_t block[GROWING_BLOCK])
 {
     const struct hash none = {0, 0};
     char sum[33];
@@ -37,7 +37,7 @@ void growing_format(const struct growing *g, uint8_t block[GROWING_BLOCK])
     hash_hex(hash_bytes(none, block, (size_t)n), (char *)block + n);
 }
 
-int growing_parse(const uint8_t block[GROWING_BLOCK], struct growing *g)
+int growing_parse_progress(const uint8_t block[GROWING_BLOCK], struct growing *g)
 {
     char text[GROWING_BLOCK + 1], word[16], sum[33];
     uint8_t again[GROWING_BLOCK];
@@ -56,11 +56,11 @@ int growing_parse(const uint8_t block[GROWING_BLOCK], struct growing *g)
         }
         g->is++;
     }
-    growing_format(g, again); /* recomputes the block's own checksum */
+    growing_format_progress(g, again); /* recomputes the block's own checksum */
     return memcmp(again, block, GROWING_BLOCK) == 0 ? RC_OK : RC_CORRUPT;
 }
 
-int growing_create(const char *path, struct err *e)
+int growing_create_progress_file(const char *path, struct err *e)
 {
     int fd;
 
@@ -69,11 +69,11 @@ int growing_create(const char *path, struct err *e)
     return fd < 0 ? err_set(e, RC_IO, "cannot open '%s' for direct I/O: %s", path, strerror(errno)) : fd;
 }
 
-int growing_tell(int fd, const struct growing *g, struct err *e)
+int growing_write_progress(int fd, const struct growing *g, struct err *e)
 {
     _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
 
-    growing_format(g, block);
+    growing_format_progress(g, block);
     return pwrite(fd, block, sizeof block, 0) == (ssize_t)sizeof block
                ? RC_OK
                : err_set(e, RC_IO,
@@ -81,7 +81,7 @@ int growing_tell(int fd, const struct growing *g, struct err *e)
                          strerror(errno));
 }
 
-int growing_ask(const char *path, struct growing *g, struct err *e)
+int growing_read_progress(const char *path, struct growing *g, struct err *e)
 {
     _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
     int fd = files_open(path, O_RDONLY | O_DIRECT | O_CLOEXEC), rc = RC_OK;
@@ -94,14 +94,14 @@ int growing_ask(const char *path, struct growing *g, struct err *e)
     n = pread(fd, block, sizeof block, 0);
     if (n < 0) {
         rc = err_set(e, RC_IO, "cannot read '%s': %s", path, strerror(errno));
-    } else if (n != (ssize_t)sizeof block || growing_parse(block, g) != RC_OK) {
+    } else if (n != (ssize_t)sizeof block || growing_parse_progress(block, g) != RC_OK) {
         rc = err_set(e, RC_CORRUPT, "'%s' is damaged", path);
     }
     (void)close(fd);
     return rc;
 }
 
-void growing_reply(const char *path, const char *tag, enum growing_is is)
+void growing_reply(const char *path, const char *tag, enum growing_status is)
 {
     _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
     AUTO_CLOSE int fd = files_open(path, O_WRONLY | O_DIRECT | O_NOFOLLOW | O_CLOEXEC);
@@ -109,18 +109,18 @@ void growing_reply(const char *path, const char *tag, enum growing_is is)
 
     if (fd >= 0) {
         (void)snprintf(reply.tag, sizeof reply.tag, "%s", tag);
-        growing_format(&reply, block);
+        growing_format_progress(&reply, block);
         (void)!pwrite(fd, block, sizeof block, GROWING_BLOCK);
     }
 }
 
-bool growing_read_reply(int fd, const char *tag, enum growing_is *is)
+bool growing_read_reply(int fd, const char *tag, enum growing_status *is)
 {
     _Alignas(GROWING_BLOCK) uint8_t block[GROWING_BLOCK];
     struct growing reply;
 
     if (pread(fd, block, sizeof block, GROWING_BLOCK) != (ssize_t)sizeof block ||
-        growing_parse(block, &reply) != RC_OK || strcmp(reply.tag, tag) != 0) {
+        growing_parse_progress(block, &reply) != RC_OK || strcmp(reply.tag, tag) != 0) {
         return false;
     }
     *is = reply.is;
@@ -157,14 +157,14 @@ void growing_sum_add(struct growing_sum *s, const void *data, size_t len)
     (void)XXH3_128bits_update(s->x, data, len);
 }
 
-struct hash growing_sum_now(const struct growing_sum *s)
+struct hash growing_sum_digest(const struct growing_sum *s)
 {
     XXH128_hash_t h = XXH3_128bits_digest(s->x);
 
     return (struct hash){h.low64, h.high64};
 }
 
-bool growing_finish_head(uint8_t *data, size_t len)
+bool growing_mark_header_complete(uint8_t *data, size_t len)
 {
     if (len < sizeof WHOLE - 1 ||
         (memcmp(data, HALF, sizeof HALF - 1) != 0 && memcmp(data, WHOLE, sizeof WHOLE - 1) != 0)) {
@@ -174,7 +174,7 @@ bool growing_finish_head(uint8_t *data, size_t len)
     return true;
 }
 
-void growing_make_head(const char *xml, const char *cpu, struct buf *out)
+void growing_make_header(const char *xml, const char *cpu, struct buf *out)
 {
     static const char open[] = "<cookie>", close[] = "</cookie>";
     uint32_t xml_len = (uint32_t)strlen(xml) + 1;
@@ -194,7 +194,7 @@ void growing_make_head(const char *xml, const char *cpu, struct buf *out)
     buf_raw(out, close, sizeof close);
 }
 
-size_t growing_head_size(const uint8_t *data, size_t len)
+size_t growing_header_size(const uint8_t *data, size_t len)
 {
     uint32_t data_len;
 

@@ -25,48 +25,48 @@
  */
 #define GROWING_HELD (4u << 20)
 
-enum growing_is { GROWING_ON, GROWING_WHOLE, GROWING_GIVEN_UP };
+enum growing_status { GROWING_ON, GROWING_WHOLE, GROWING_GIVEN_UP };
 
 struct growing {
     char tag[STATE_TAG_MAX]; /* identifies the save */
-    enum growing_is is;
+    enum growing_status is;
     uint64_t beat;  /* heartbeat: changes while the writer is alive */
     uint64_t bytes; /* readable bytes; block-aligned until the file is complete */
     struct hash sum;
 };
 
-/* Encode and decode a progress block. growing_parse() returns RC_CORRUPT for an invalid or partly written
- * block. */
-void growing_format(const struct growing *g, uint8_t block[GROWING_BLOCK]);
-int growing_parse(const uint8_t block[GROWING_BLOCK], struct growing *g);
+/* Encode and decode a progress block. growing_parse_progress() returns RC_CORRUPT for an invalid or partly
+ * written block. */
+void growing_format_progress(const struct growing *g, uint8_t block[GROWING_BLOCK]);
+int growing_parse_progress(const uint8_t block[GROWING_BLOCK], struct growing *g);
 
 /* Creates the progress file, replacing any old one. Returns its descriptor, or RC_IO. */
-int growing_create(const char *path, struct err *e);
+int growing_create_progress_file(const char *path, struct err *e);
 /* Writes the progress block synchronously, bypassing the page cache. */
-int growing_tell(int fd, const struct growing *g, struct err *e);
+int growing_write_progress(int fd, const struct growing *g, struct err *e);
 /* Reads the progress block. Returns RC_OK, RC_NOT_FOUND, RC_IO, or RC_CORRUPT, which may occur briefly
  * during a write. */
-int growing_ask(const char *path, struct growing *g, struct err *e);
+int growing_read_progress(const char *path, struct growing *g, struct err *e);
 /* The reader reports that its QEMU is loading the memory (GROWING_ON), or never will. Errors are ignored. */
-void growing_reply(const char *path, const char *tag, enum growing_is is);
-/* Reads the reply through the descriptor from growing_create(). Returns false if this save has no reply
- * yet. */
-bool growing_read_reply(int fd, const char *tag, enum growing_is *is);
+void growing_reply(const char *path, const char *tag, enum growing_status is);
+/* Reads the reply through the descriptor from growing_create_progress_file(). Returns false if this save has
+ * no reply yet. */
+bool growing_read_reply(int fd, const char *tag, enum growing_status *is);
 
 /* An incremental checksum. Over a whole file it equals the result of state_checksum(). */
 struct growing_sum;
 struct growing_sum *growing_sum_new(void); /* NULL if out of memory */
 void growing_sum_free(struct growing_sum *s);
 void growing_sum_add(struct growing_sum *s, const void *data, size_t len);
-struct hash growing_sum_now(const struct growing_sum *s);
+struct hash growing_sum_digest(const struct growing_sum *s);
 
 /* Replaces libvirt's magic string for an incomplete save file with the one for a complete file. Returns
  * false if data starts with neither. */
-bool growing_finish_head(uint8_t *data, size_t len);
+bool growing_mark_header_complete(uint8_t *data, size_t len);
 /* Appends the header of a complete save file of a running VM. cpu is the VM's <cpu> element, or "". */
-void growing_make_head(const char *xml, const char *cpu, struct buf *out);
+void growing_make_header(const char *xml, const char *cpu, struct buf *out);
 /* Returns the size of libvirt's header and domain XML, which precede QEMU's data, or 0 if the header is
  * invalid. */
-size_t growing_head_size(const uint8_t *data, size_t len);
+size_t growing_header_size(const uint8_t *data, size_t len);
 
 #endif

@@ -14,18 +14,18 @@
 #include "base/ocf.h"
 #include "base/virt.h"
 
-#define FIGURES       "state.json"
-#define FIGURES_MAX   65536
-#define CYCLE_POLL_MS 50
-#define SHORT_MS      2000  /* a cycle this short is an acceptable downtime */
-#define CYCLES_MAX    8     /* stop waiting for a short cycle after this many */
-#define STILL_MS      60000 /* the longest pause of a VM while its last changes are sent */
+#define STATS_FILE     "state.json"
+#define STATS_FILE_MAX 65536
+#define CYCLE_POLL_MS  50
+#define SHORT_MS       2000  /* a cycle this short is an acceptable downtime */
+#define CYCLES_MAX     8     /* stop waiting for a short cycle after this many */
+#define PAUSE_MAX_MS   60000 /* the longest pause of a VM while its last changes are sent */
 
-struct figures {
+struct cycle_stats {
     uint64_t done, last_ms, still;
 };
 
-static uint64_t number(struct json_object *o, const char *key)
+static uint64_t json_number_or_zero(struct json_object *o, const char *key)
 {
     struct json_object *n = NULL;
 
@@ -35,17 +35,18 @@ static uint64_t number(struct json_object *o, const char *key)
 }
 
 /* Reads the replication service's cycle statistics (docs/dev/data-formats.md). */
-static void read_figures(const char *folder, struct figures *figures)
+static void read_cycle_stats(const char *folder, struct cycle_stats *figures)
 {
     AUTO_JSON struct json_object *o = NULL;
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[PATH_MAX];
 
-    (void)snprintf(path, sizeof path, "%.4000s/" FIGURES, folder);
-    if (files_read(path, FIGURES_MAX, &b, NULL) == RC_OK) {
+    (void)snprintf(path, sizeof path, "%.4000s/" STATS_FILE, folder);
+    if (files_read(path, STATS_FILE_MAX, &b, NULL) == RC_OK) {
         o = json_tokener_parse((const char *)b.data);
     }
-    *figures = (struct figures){number(o, "cycles_done"), number(o, "last_ms"), number(o, LAST_CYCLE_STILL)};
+    *figures = (struct cycle_stats){json_number_or_zero(o, "cycles_done"), json_number_or_zero(o, "last_ms"),
+                                    json_number_or_zero(o, LAST_CYCLE_STILL)};
 }
 
 static bool may_wait(long until)
@@ -55,36 +56,36 @@ static bool may_wait(long until)
 
 int last_cycle_catch_up(const char *folder, long until, struct err *e)
 {
-    struct figures first, figures;
+    struct cycle_stats first, figures;
 
-    read_figures(folder, &first);
+    read_cycle_stats(folder, &first);
     figures = first;
     while (may_wait(until) && (figures.done == first.done || figures.last_ms > SHORT_MS) &&
            figures.done < first.done + CYCLES_MAX) {
         ocf_sleep_ms(CYCLE_POLL_MS);
-        read_figures(folder, &figures);
+        read_cycle_stats(folder, &figures);
     }
     return figures.done > first.done
                ? RC_OK
                : err_set(e, RC_TIMED_OUT, "timed out waiting for the replica to catch up");
 }
 
-static int await_last(const char *folder, uint64_t tag, long until, struct err *e)
+static int await_last_cycle(const char *folder, uint64_t tag, long until, struct err *e)
 {
-    struct figures figures;
+    struct cycle_stats figures;
 
-    for (read_figures(folder, &figures); figures.still != tag && may_wait(until);
-         read_figures(folder, &figures)) {
+    for (read_cycle_stats(folder, &figures); figures.still != tag && may_wait(until);
+         read_cycle_stats(folder, &figures)) {
         ocf_sleep_ms(CYCLE_POLL_MS);
     }
     return figures.still == tag ? RC_OK
                                 : err_set(e, RC_TIMED_OUT,
                                           "the VM's last writes did not reach the other site within %d s, "
                                           "because the VM writes faster than the network link can transfer",
-                                          STILL_MS / 1000);
+                                          PAUSE_MAX_MS / 1000);
 }
 
-static int stand_still(virDomainPtr dom, struct err *e)
+static int pause_for_last_cycle(virDomainPtr dom, struct err *e)
 {
     /* Record the pause first, so that the VM is resumed even if this process dies (W5). */
     if (virt_state(dom) == VIRT_RUNNING && (!virt_note_halt(dom, true) || virDomainSuspend(dom) < 0)) {
@@ -93,7 +94,7 @@ static int stand_still(virDomainPtr dom, struct err *e)
     return RC_OK;
 }
 
-/* Resumes the VM if stand_still() paused it, unless the action was cancelled. */
+/* Resumes the VM if pause_for_last_cycle() paused it, unless the action was cancelled. */
 static void last_cycle_undo(virDomainPtr dom)
 {
     if (virt_is_halted(dom) && !bounded_cancelled()) {
@@ -119,11 +120,11 @@ int last_cycle_run(virDomainPtr dom, const char *folder, const char *tag, struct
         return rc;
     }
     rc = last_cycle_mark(folder, tag, e);
-    rc = rc == RC_OK ? stand_still(dom, e) : rc;
+    rc = rc == RC_OK ? pause_for_last_cycle(dom, e) : rc;
     now = ocf_now_ms();
-    rc = rc == RC_OK
-             ? await_last(folder, strtoull(tag, NULL, 10), now + (third < STILL_MS ? third : STILL_MS), e)
-             : rc;
+    rc = rc == RC_OK ? await_last_cycle(folder, strtoull(tag, NULL, 10),
+                                        now + (third < PAUSE_MAX_MS ? third : PAUSE_MAX_MS), e)
+                     : rc;
     if (rc != RC_OK) {
         last_cycle_undo(dom);
     }
@@ -134,5 +135,6 @@ int last_cycle_flush(const char *folder, const char *tag, struct err *e)
 {
     int rc = last_cycle_mark(folder, tag, e);
 
-    return rc == RC_OK ? await_last(folder, strtoull(tag, NULL, 10), ocf_now_ms() + STILL_MS, e) : rc;
+    return rc == RC_OK ? await_last_cycle(folder, strtoull(tag, NULL, 10), ocf_now_ms() + PAUSE_MAX_MS, e)
+                       : rc;
 }

@@ -9,7 +9,7 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-static bool is_hosts_medium(const struct domain_disk *k)
+static bool is_host_local_medium(const struct domain_disk *k)
 {
     const char *volumes = ocf_get("volume_dir");
     size_t n = strlen(volumes);
@@ -21,7 +21,7 @@ static bool is_hosts_medium(const struct domain_disk *k)
 
 /* Sets startupPolicy='optional', so that a target without the file gets an empty drive. The change does
  * not affect the running guest. */
-static void make_optional(virDomainPtr dom, const struct domain_disk *k)
+static void make_medium_optional(virDomainPtr dom, const struct domain_disk *k)
 {
     xmlBuffer *b = xmlBufferCreate();
 
@@ -41,8 +41,8 @@ void media_make_optional(virDomainPtr dom)
 
     (void)vm_load_live(dom, &d, NULL); /* on failure d has no disks */
     for (size_t i = 0; i < d.n_disks; i++) {
-        if (is_hosts_medium(&d.disks[i])) {
-            make_optional(dom, &d.disks[i]);
+        if (is_host_local_medium(&d.disks[i])) {
+            make_medium_optional(dom, &d.disks[i]);
         }
     }
 }

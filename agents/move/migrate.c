@@ -120,7 +120,7 @@ static int fail(enum job_end end, enum virt_state here, const char *source, cons
         vm_note_refusal(m.dom, m.c.why);
     }
     if (end == JOB_TIMED_OUT || end == JOB_CANCELLED) {
-        pace_say_tried(&m.c.steer.pace, m.c.line, method_packs(m.c.method));
+        pace_say_tried(&m.c.steer.pace, m.c.link_rate, method_compresses_all(m.c.method));
     }
     if (here == VIRT_RUNNING) {
         bool busy = end == JOB_TIMED_OUT && m.c.steer.pace.pass > 0;
@@ -186,14 +186,14 @@ static int check_target(const char *source, const char *target)
     enum virt_state there;
     struct err e = ERR_INIT;
 
-    m.c.channel = channel_from(ocf_get("migrate_transport"));
+    m.c.channel = channel_parse(ocf_get("migrate_transport"));
     if (m.c.channel == CHANNEL_COUNT) {
         ocf_say("begun: no");
         return ocf_fail(OCF_ERR_CONFIGURED, "invalid parameter 'migrate_transport' ('%.100s'): expected %s",
                         ocf_get("migrate_transport"), CHANNEL_WORDS);
     }
-    if (reach(m.c.channel, ocf_get("node_addresses"), m.uri, ocf_left_ms() / 3, &m.c.route, &there, &e) !=
-        RC_OK) {
+    if (route_find(m.c.channel, ocf_get("node_addresses"), m.uri, ocf_left_ms() / 3, &m.c.route, &there,
+                   &e) != RC_OK) {
         ocf_say("begun: no");
         return ocf_fail(OCF_ERR_GENERIC, "cannot migrate VM '%s': %s; the VM is still running on %s; %s",
                         vm.name, e.msg, source, e.hint);
@@ -299,7 +299,7 @@ static int take_snapshots(void)
 {
     struct err e = ERR_INIT;
 
-    if (snapshots_take(m.dom, &e) == RC_OK) {
+    if (snapshots_save_and_unload(m.dom, &e) == RC_OK) {
         return OCF_SUCCESS;
     }
     ocf_say("begun: no");
@@ -317,7 +317,7 @@ static int take_firmware(void)
     if (firmware_move_begin(m.dom, &m.xml, &e) == RC_OK) {
         return OCF_SUCCESS;
     }
-    snapshots_return(m.dom);
+    snapshots_reload(m.dom);
     ocf_say("begun: no");
     return ocf_fail(OCF_ERR_GENERIC,
                     "cannot live-migrate VM '%s': cannot move its firmware state (UEFI variables, TPM) to "
@@ -335,7 +335,7 @@ static int say_firmware(void)
     if (firmware_move_finish(&e) != RC_OK) {
         ocf_say("note: the new copy of the UEFI variables may be outdated until the VM resumes: %s", e.msg);
     }
-    rc = m.xml != NULL ? vm_tell_moved(m.xml, &e) : RC_OK;
+    rc = m.xml != NULL ? vm_report_changes_from_xml(m.xml, &e) : RC_OK;
     if (m.xml != NULL && rc == RC_OK) {
         ocf_say("settled: yes");
     }
@@ -393,7 +393,7 @@ static int migrate_dom(const char *source, const char *target)
         enum virt_state here = vm_state_afterwards();
 
         if (here == VIRT_CRASHED && m.c.steer.switched) {
-            copying_end_halves(&m.c);
+            copying_destroy_both_sides(&m.c);
             return ocf_fail(OCF_ERR_GENERIC,
                             "VM '%s' crashed during post-copy migration: it was already running on %s, but "
                             "its remaining memory could not be copied from %s: %s",
@@ -402,7 +402,7 @@ static int migrate_dom(const char *source, const char *target)
         /* libvirt may have gone on without us. It says "migrated" only once the target has confirmed it. */
         if (here != VIRT_ABSENT || !ending_was(vm.name, "migrated", since)) {
             if (here != VIRT_ABSENT && here != VIRT_UNKNOWN) {
-                snapshots_return(m.dom);
+                snapshots_reload(m.dom);
                 firmware_move_undo();
             }
             return fail(end, here, source, target, remaining);
@@ -414,7 +414,7 @@ static int migrate_dom(const char *source, const char *target)
                         "VM '%s' was migrated to %s, but its old QEMU process %d on %s has not exited (C4)",
                         vm.name, target, left, source);
     }
-    copying_say_moved(&m.c, began);
+    copying_print_stats(&m.c, began);
     return say_firmware();
 }
 

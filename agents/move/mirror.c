@@ -16,7 +16,7 @@
 #include "vm/vm.h"
 #include "move/reuse.h"
 
-#define LOOK_MS   100
+#define POLL_MS   100
 #define SWITCH_MS 5
 #define OTHERS_MS 30000 /* wait for another tool's job to finish */
 #define SILENT_MS 90000 /* exceeds a libvirtd restart plus the waits for jobs to end */
@@ -30,7 +30,7 @@ static bool switching; /* set once a disk may have switched to its new file */
 /* ---- waiting for other jobs ---- */
 
 /* Returns true if the VM has a job that conflicts with a block copy, and describes that job in out. */
-static bool is_held(char out[300])
+static bool find_conflicting_job(char out[300])
 {
     virDomainBlockJobInfo info;
     virDomainJobInfo job;
@@ -52,13 +52,13 @@ static bool is_held(char out[300])
     return false;
 }
 
-static int await_others(void)
+static int await_conflicting_jobs(void)
 {
     long until = ocf_now_ms() + OTHERS_MS;
     bool said = false;
     char held[300];
 
-    while (is_held(held)) {
+    while (find_conflicting_job(held)) {
         if (ocf_now_ms() >= until || bounded_cancelled()) {
             return err_set(&why, RC_BUSY, "%s", held);
         }
@@ -66,7 +66,7 @@ static int await_others(void)
             ocf_say("waits: %s", held);
         }
         said = true;
-        ocf_sleep_ms(LOOK_MS);
+        ocf_sleep_ms(POLL_MS);
     }
     return RC_OK;
 }
@@ -77,8 +77,8 @@ static int await_others(void)
  * Calls virDomainBlockCopy(). If libvirtd crashed while starting a copy, it has forgotten the node names
  * that it used in QEMU, and reuses them. Each retry makes it try the next name.
  */
-static int copy(const struct mirror *v, const char *xml, virTypedParameterPtr params, int n,
-                unsigned int flags)
+static int block_copy_with_retry(const struct mirror *v, const char *xml, virTypedParameterPtr params, int n,
+                                 unsigned int flags)
 {
     int rc, tries = 0;
 
@@ -88,7 +88,7 @@ static int copy(const struct mirror *v, const char *xml, virTypedParameterPtr pa
     return rc;
 }
 
-static int begin(const struct mirror *v)
+static int start_block_copy(const struct mirror *v)
 {
     unsigned int flags = VIR_DOMAIN_BLOCK_COPY_REUSE_EXT | VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB |
                          (v->below != NULL || v->exact != NULL ? VIR_DOMAIN_BLOCK_COPY_SHALLOW : 0);
@@ -105,7 +105,7 @@ static int begin(const struct mirror *v)
         rc = virTypedParamsAddULLong(&params, &n, &max, VIR_DOMAIN_BLOCK_COPY_BANDWIDTH,
                                      limit > 0 ? limit : 1);
     }
-    rc = rc == 0 ? copy(v, xml, params, n, flags) : rc;
+    rc = rc == 0 ? block_copy_with_retry(v, xml, params, n, flags) : rc;
     rc = rc == 0
              ? RC_OK
              : err_set(&why, RC_FAILED, "cannot start the block copy of disk %s: %s", v->disk, virt_why());
@@ -113,19 +113,19 @@ static int begin(const struct mirror *v)
     return rc;
 }
 
-static int begin_all(bool exact)
+static int start_block_copies(bool exact)
 {
     int rc = RC_OK;
 
     for (size_t i = 0; i < m.n && rc == RC_OK; i++) {
-        rc = m.v[i].switched || (m.v[i].exact != NULL) != exact ? RC_OK : begin(&m.v[i]);
+        rc = m.v[i].switched || (m.v[i].exact != NULL) != exact ? RC_OK : start_block_copy(&m.v[i]);
     }
     return rc;
 }
 
 /* ---- ending the block copies ---- */
 
-static bool any(enum mirror_state state)
+static bool any_mirror_in_state(enum mirror_state state)
 {
     for (size_t i = 0; i < m.n; i++) {
         if (m.v[i].state == state) {
@@ -135,14 +135,14 @@ static bool any(enum mirror_state state)
     return false;
 }
 
-static bool any_ends(void)
+static bool any_job_ending(void)
 {
-    return any(MIRROR_ENDS);
+    return any_mirror_in_state(MIRROR_ENDS);
 }
 
 static bool any_job(void)
 {
-    return any(MIRROR_COPIES) || any(MIRROR_READY) || any_ends();
+    return any_mirror_in_state(MIRROR_COPIES) || any_mirror_in_state(MIRROR_READY) || any_job_ending();
 }
 
 static bool any_switched(void)
@@ -155,7 +155,7 @@ static bool any_switched(void)
     return false;
 }
 
-static bool is_done(void)
+static bool all_disks_switched(void)
 {
     for (size_t i = 0; i < m.n; i++) {
         if (!m.v[i].switched) {
@@ -167,12 +167,12 @@ static bool is_done(void)
 
 /* Polls the block jobs while is() returns true. Returns false after END_MS, or if the jobs cannot be
  * queried. */
-static bool outlast(bool (*is)(void), long pause_ms)
+static bool poll_jobs_while(bool (*is)(void), long pause_ms)
 {
     long until = ocf_now_ms() + END_MS;
     int rc;
 
-    while ((rc = mirrors_look(&m, &why)) == RC_OK && is() && ocf_now_ms() < until) {
+    while ((rc = mirrors_refresh(&m, &why)) == RC_OK && is() && ocf_now_ms() < until) {
         ocf_sleep_ms(pause_ms);
     }
     return rc == RC_OK && !is();
@@ -180,9 +180,9 @@ static bool outlast(bool (*is)(void), long pause_ms)
 
 /* Aborts the block copies; disks that have not switched keep their old files. Returns false if a job or an
  * overlay remains. */
-static bool end_copies(void)
+static bool abort_block_copies(void)
 {
-    if (mirrors_look(&m, &why) != RC_OK) {
+    if (mirrors_refresh(&m, &why) != RC_OK) {
         return false;
     }
     for (size_t i = 0; i < m.n; i++) {
@@ -190,7 +190,7 @@ static bool end_copies(void)
             (void)virDomainBlockJobAbort(m.dom, m.v[i].disk, VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
         }
     }
-    return outlast(any_job, LOOK_MS) && exact_end(&m, &why) == RC_OK;
+    return poll_jobs_while(any_job, POLL_MS) && exact_remove_overlays(&m, &why) == RC_OK;
 }
 
 /* Switches all disks to their new files, which equal the old ones because the guest is paused (D2).
@@ -209,7 +209,7 @@ static int switch_all(void)
             break;
         }
     }
-    ended = outlast(any_ends, SWITCH_MS);
+    ended = poll_jobs_while(any_job_ending, SWITCH_MS);
     for (size_t i = 0; i < m.n; i++) {
         if (!m.v[i].switched) {
             return why.msg[0]
@@ -231,11 +231,11 @@ static bool has_definition(void)
 
 /* Reports the updated definition, using only the live XML, because a paused guest cannot answer balloon
  * queries. */
-static int say_definition(void)
+static int report_definition(void)
 {
     struct err e = ERR_INIT;
     AUTO_FREE char *live = virDomainGetXMLDesc(m.dom, 0);
-    int rc = live != NULL ? vm_tell_moved(live, &e)
+    int rc = live != NULL ? vm_report_changes_from_xml(live, &e)
                           : err_set(&e, RC_FAILED, "cannot read the domain XML: %s", virt_why());
 
     if (rc != RC_OK) {
@@ -246,7 +246,7 @@ static int say_definition(void)
 
 static void add_pair(const char **names, size_t *n, const char *from, const char *to)
 {
-    if (!disk_is_bare(from) && !disk_is_bare(to)) {
+    if (!disk_is_device_or_network(from) && !disk_is_device_or_network(to)) {
         names[(*n)++] = from;
         names[(*n)++] = to;
     }
@@ -283,22 +283,22 @@ static int move_snapshots(bool before)
 
 static int report_files(void)
 {
-    int rc = any_switched() && !is_done() ? move_snapshots(false) : RC_OK;
+    int rc = any_switched() && !all_disks_switched() ? move_snapshots(false) : RC_OK;
 
-    return rc == RC_OK && has_definition() ? say_definition() : rc;
+    return rc == RC_OK && has_definition() ? report_definition() : rc;
 }
 
 /* Cleans up after a failure and reports it. The VM is either unchanged, or the report names the disks that
  * have moved. */
-static int fail(bool suspended)
+static int abort_and_report(bool suspended)
 {
-    bool ended = end_copies();
+    bool ended = abort_block_copies();
     enum virt_state state;
 
     if (suspended && (!switching || (ended && !any_switched())) && virDomainResume(m.dom) < 0) {
         ocf_say("note: cannot resume the VM: %s", virt_why());
     }
-    mirrors_drop_files(&m);
+    mirrors_delete_unused_files(&m);
     /* Disks that have switched keep their new files, which equal the old ones (D2). */
     ocf_say("settled: %s", ended && report_files() == RC_OK ? "yes" : "no");
     state = virt_state(m.dom);
@@ -315,8 +315,8 @@ static int copy_while_running(void)
     int rc = backing_copy(&m, &why);
 
     rc = rc == RC_OK ? exact_copy(&m, &why) : rc;
-    rc = rc == RC_OK && m.pace.total > 0 ? mirrors_look(&m, &why) : rc; /* libvirtd may have restarted */
-    rc = rc == RC_OK ? begin_all(false) : rc;
+    rc = rc == RC_OK && m.pace.total > 0 ? mirrors_refresh(&m, &why) : rc; /* libvirtd may have restarted */
+    rc = rc == RC_OK ? start_block_copies(false) : rc;
     rc = rc == RC_OK ? mirrors_watch(&m, false, &why) : rc;
     rc = rc == RC_OK ? move_snapshots(true) : rc;
     if (rc == RC_OK) {
@@ -332,33 +332,33 @@ static int switch_while_paused(void)
 
     switching = rc == RC_OK;
     rc = rc == RC_OK ? exact_complete(&m, &why) : rc;
-    if (rc == RC_OK && exact_any(&m)) {
-        rc = begin_all(true);
+    if (rc == RC_OK && has_exact_copies(&m)) {
+        rc = start_block_copies(true);
         rc = rc == RC_OK ? mirrors_watch(&m, true, &why) : rc;
     }
     rc = rc == RC_OK ? switch_all() : rc;
-    return rc == RC_OK ? exact_end(&m, &why) : rc;
+    return rc == RC_OK ? exact_remove_overlays(&m, &why) : rc;
 }
 
 static void remember_old_files(void)
 {
     for (size_t i = 0; i < m.n; i++) {
         if (m.v[i].made) {
-            reuse_remember(m.v[i].from, m.v[i].to);
+            reuse_record_kept_file(m.v[i].from, m.v[i].to);
         }
     }
     for (size_t i = 0; i < m.backings; i++) {
-        reuse_remember(m.backing[i].from, m.backing[i].to);
+        reuse_record_kept_file(m.backing[i].from, m.backing[i].to);
     }
 }
 
-static int move(void)
+static int move_disks(void)
 {
     long began = ocf_now_ms(), stopped;
     bool ran = virt_state(m.dom) != VIRT_PAUSED, suspended = false;
     int rc = copy_while_running();
 
-    mirrors_hurry(&m); /* no bandwidth limit during the pause */
+    mirrors_remove_limit(&m); /* no bandwidth limit during the pause */
     stopped = ocf_now_ms();
     if (rc == RC_OK && (ran || virt_state(m.dom) != VIRT_PAUSED)) {
         suspended = virDomainSuspend(m.dom) == 0;
@@ -367,7 +367,7 @@ static int move(void)
     rc = rc == RC_OK ? switch_while_paused() : rc;
     rc = rc == RC_OK ? report_files() : rc;
     if (rc != RC_OK) {
-        return fail(suspended);
+        return abort_and_report(suspended);
     }
     remember_old_files();
     ocf_say("settled: yes");
@@ -378,7 +378,7 @@ static int move(void)
     return OCF_SUCCESS;
 }
 
-static int refuse(void)
+static int refuse_unstarted(void)
 {
     ocf_say("begun: no");
     return ocf_fail(OCF_ERR_GENERIC, "cannot move the disks of VM '%s': %s%s%s", vm.name, why.msg,
@@ -386,11 +386,11 @@ static int refuse(void)
 }
 
 /* Cleans up after a crashed agent, which may have left block copies, some switched disks and a paused VM. */
-static int settle(void)
+static int clean_up_interrupted_move(void)
 {
     int rc = RC_OK;
 
-    if (!end_copies()) {
+    if (!abort_block_copies()) {
         rc = why.msg[0] ? RC_FAILED
                         : err_set(&why, RC_FAILED,
                                   "cannot stop a libvirt block job that copies one of the VM's disks");
@@ -405,36 +405,36 @@ static int settle(void)
                     why.msg);
 }
 
-static int mirror(void)
+static int check_and_move_disks(void)
 {
     enum virt_state state = virt_state(m.dom);
     int rc;
 
     if (state != VIRT_RUNNING && state != VIRT_PAUSED) {
         (void)err_set(&why, RC_REFUSED, "the VM's state is %s", virt_state_word(state));
-        return refuse();
+        return refuse_unstarted();
     }
     rc = mirrors_init(&m, true, &why);
-    if (rc == RC_OK && is_done()) { /* No disk is left to move: the other files move when the VM is off, or an
-                                       earlier agent crashed after the switch. */
-        return settle();
+    if (rc == RC_OK && all_disks_switched()) { /* No disk is left to move: the other files move when the VM is
+                                       off, or an earlier agent crashed after the switch. */
+        return clean_up_interrupted_move();
     }
-    rc = rc == RC_OK ? await_others() : rc;
+    rc = rc == RC_OK ? await_conflicting_jobs() : rc;
     rc = rc == RC_OK ? mirrors_make_files(&m, &why) : rc;
     if (rc != RC_OK) {
-        return refuse();
+        return refuse_unstarted();
     }
-    return move();
+    return move_disks();
 }
 
-static int read_and_settle(void)
+static int init_and_clean_up(void)
 {
-    return mirrors_init(&m, false, &why) == RC_OK ? settle() : refuse();
+    return mirrors_init(&m, false, &why) == RC_OK ? clean_up_interrupted_move() : refuse_unstarted();
 }
 
 /* ---- the actions ---- */
 
-/* Runs fn and then updates a, because mirrors_look() replaces the connection and the domain if libvirtd
+/* Runs fn and then updates a, because mirrors_refresh() replaces the connection and the domain if libvirtd
  * restarts. */
 static int with_mirrors(struct action *a, int (*fn)(void))
 {
@@ -451,7 +451,7 @@ static int with_mirrors(struct action *a, int (*fn)(void))
 
 static int run_mirror(struct action *a)
 {
-    return with_mirrors(a, mirror);
+    return with_mirrors(a, check_and_move_disks);
 }
 
 int mirror_prepared(struct action *a, const struct mirror *copies, size_t n)
@@ -460,16 +460,16 @@ int mirror_prepared(struct action *a, const struct mirror *copies, size_t n)
         m.v[m.n] = copies[m.n];
         m.v[m.n].device = true; /* not a file on this host */
     }
-    return with_mirrors(a, move);
+    return with_mirrors(a, move_disks);
 }
 
 static int run_settle(struct action *a)
 {
-    return with_mirrors(a, read_and_settle);
+    return with_mirrors(a, init_and_clean_up);
 }
 
 /* Handles an unmet precondition, and reports that no disk was touched (D2). */
-static int unmet(struct action *a, enum action_unmet what)
+static int report_unmet_precondition(struct action *a, enum action_unmet what)
 {
     ocf_say("begun: no");
     return what == UNMET_RUNNING ? ocf_fail(OCF_ERR_GENERIC, "VM '%s' is not running on this host", vm.name)
@@ -493,7 +493,7 @@ const struct action_row action_mirror = {
     .needs = NEEDS_DEFINITION | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
     .hangs = "libvirtd or a volume of the VM",
     .prepare = prepare_mirror,
-    .unmet = unmet,
+    .unmet = report_unmet_precondition,
     .run = run_mirror,
 };
 
@@ -503,6 +503,6 @@ const struct action_row action_settle = {
     .description = "cleans up after an interrupted live disk copy (the 'mirror' action), and reports which "
                    "disk files the VM uses.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING | NEEDS_LIVE_NAME,
-    .unmet = unmet,
+    .unmet = report_unmet_precondition,
     .run = run_settle,
 };

@@ -55,7 +55,7 @@ struct backing_file {
 };
 
 struct mirrors {
-    virConnectPtr conn; /* set before mirrors_init(), like dom; mirrors_look() may replace both */
+    virConnectPtr conn; /* set before mirrors_init(), like dom; mirrors_refresh() may replace both */
     virDomainPtr dom;
     struct paths paths; /* owned */
     struct domain live; /* owned: the domain before the move */
@@ -80,7 +80,7 @@ char *mirror_xml(const struct mirrors *m, const struct mirror *v, struct err *e)
 unsigned long long mirror_size(const struct mirrors *m, const struct mirror *v);
 /* Refreshes state, switched, done and total from libvirt's block jobs. Waits for libvirtd if it is
  * restarting. Returns RC_OK, or sets e. */
-int mirrors_look(struct mirrors *m, struct err *e);
+int mirrors_refresh(struct mirrors *m, struct err *e);
 
 struct action;
 /* Runs the action `mirror` for new images that the caller has created, and deletes after a failure.
@@ -96,9 +96,9 @@ int mirror_prepared(struct action *a, const struct mirror *copies, size_t n);
  */
 int mirrors_watch(struct mirrors *m, bool still, struct err *e);
 /* Removes the bandwidth limit, to keep the guest's pause short. */
-void mirrors_hurry(const struct mirrors *m);
+void mirrors_remove_limit(const struct mirrors *m);
 /* Sets and returns the error for a guest that writes too fast. */
-int mirrors_too_busy(unsigned long long left, struct err *e);
+int mirrors_fail_too_busy(unsigned long long left, struct err *e);
 
 /* ---- mirror_backing.c ---- */
 
@@ -113,8 +113,8 @@ int mirror_open_source(const struct mirrors *m, const char *path, struct stat *s
 /* ---- mirror_exact.c, in calling order ---- */
 
 /* Chooses the disks that get an exact copy, and starts to track their writes. */
-int exact_choose(struct mirrors *m, struct err *e);
-bool exact_any(const struct mirrors *m);
+int exact_choose_disks(struct mirrors *m, struct err *e);
+bool has_exact_copies(const struct mirrors *m);
 int exact_copy(struct mirrors *m, struct err *e);
 /* Copies the guest's writes until few are left. */
 int exact_catch_up(struct mirrors *m, struct err *e);
@@ -123,7 +123,7 @@ int exact_catch_up(struct mirrors *m, struct err *e);
 int exact_complete(struct mirrors *m, struct err *e);
 /* Removes the overlays and bitmaps, including those of a crashed agent. Call this after all block copies
  * have ended. */
-int exact_end(struct mirrors *m, struct err *e);
+int exact_remove_overlays(struct mirrors *m, struct err *e);
 void exact_fini(struct mirrors *m);
 
 /* ---- mirror_bitmap.c (`node` is QEMU's block node name of an image) ---- */
@@ -131,11 +131,12 @@ void exact_fini(struct mirrors *m);
 int bitmap_begin(const struct mirrors *m, const char *node, struct err *e);
 /* Appends the sorted `struct range`s that the guest has written since the previous call. Waits up to
  * wait_ms if a backup is using QEMU's NBD server. */
-int bitmap_take(const struct mirrors *m, const char *node, long wait_ms, struct buf *written, struct err *e);
+int bitmap_collect_writes(const struct mirrors *m, const char *node, long wait_ms, struct buf *written,
+                          struct err *e);
 /* Fails if QEMU is using the disk's overlay, which a crashed libvirtd may not have recorded (D2). */
 int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct err *e);
 /* Removes all dirty bitmaps of storage migrations, including those of a crashed agent. */
-void bitmaps_end(const struct mirrors *m);
+void bitmaps_remove(const struct mirrors *m);
 
 /* ---- the new files ---- */
 
@@ -148,8 +149,8 @@ unsigned long long mirrors_written(const struct mirrors *m);
  * Waits at most stall_ms, because a volume may hang. */
 void mirrors_sync(const struct mirrors *m);
 /* Returns true if the volume of the disk's new file is full. */
-bool mirror_is_full(const struct mirror *v);
+bool mirror_volume_is_full(const struct mirror *v);
 /* Deletes the files that this process created and that the VM does not use. */
-void mirrors_drop_files(struct mirrors *m);
+void mirrors_delete_unused_files(struct mirrors *m);
 
 #endif

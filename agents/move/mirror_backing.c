@@ -17,7 +17,7 @@
 #define X(text) ((const xmlChar *)(text))
 
 /* Returns the backing file of image k in domain d, or NULL if it has none. */
-static const struct domain_disk *next_below(const struct domain *d, const struct domain_disk *k)
+static const struct domain_disk *backing_of(const struct domain *d, const struct domain_disk *k)
 {
     return k + 1 < d->disks + d->n_disks && k[1].below > 0 ? k + 1 : NULL;
 }
@@ -32,7 +32,7 @@ static const char *format_of(const struct mirrors *m, const struct domain_disk *
 }
 
 /* Returns the new path of an image, or NULL if the image does not move. */
-static const char *target_of(const struct mirrors *m, const char *image)
+static const char *new_path_of(const struct mirrors *m, const char *image)
 {
     for (size_t i = 0; i + 1 < m->paths.n; i += 2) {
         if (strcmp(m->paths.v[i], image) == 0 || files_same(m->paths.v[i], image)) {
@@ -44,11 +44,11 @@ static const char *target_of(const struct mirrors *m, const char *image)
 
 /* Returns true if the image's header says everything that the live XML says about the image. After the
  * switch, libvirt has only the headers. */
-static bool describes_itself(const struct mirrors *m, const struct domain_disk *k)
+static bool header_matches_xml(const struct mirrors *m, const struct domain_disk *k)
 {
-    const struct domain_disk *below = next_below(&m->live, k);
+    const struct domain_disk *below = backing_of(&m->live, k);
     const char *format = format_of(m, k);
-    struct image_below header;
+    struct image_backing header;
     struct qcow2 q;
 
     if (k->file[0] == '\0' || xml_child(k->source_node, "slices", false) != NULL ||
@@ -60,7 +60,7 @@ static bool describes_itself(const struct mirrors *m, const struct domain_disk *
         return strcmp(format, "raw") == 0;
     }
     if (qcow2_read(k->source, &q, NULL) != RC_OK || q.encrypted || q.data_file ||
-        image_read(k->source, format, &header) != RC_OK) {
+        image_read_backing(k->source, format, &header) != RC_OK) {
         return false;
     }
     return below == NULL ? header.whole
@@ -68,14 +68,14 @@ static bool describes_itself(const struct mirrors *m, const struct domain_disk *
                                strcmp(header.format, format_of(m, below)) == 0;
 }
 
-static void add_file(struct mirrors *m, struct mirror *v, const struct domain_disk *k)
+static void add_backing_file(struct mirrors *m, struct mirror *v, const struct domain_disk *k)
 {
-    const struct domain_disk *below = next_below(&m->live, k);
+    const struct domain_disk *below = backing_of(&m->live, k);
     struct backing_file *f = &m->backing[m->backings];
 
-    *f = (struct backing_file){.from = k->source, .to = target_of(m, k->source), .disk = v};
+    *f = (struct backing_file){.from = k->source, .to = new_path_of(m, k->source), .disk = v};
     if (below != NULL) {
-        f->below = target_of(m, below->source) != NULL ? target_of(m, below->source) : below->source;
+        f->below = new_path_of(m, below->source) != NULL ? new_path_of(m, below->source) : below->source;
     }
     for (size_t i = 0; i < m->backings; i++) {
         if (m->backing[i].to == f->to) {
@@ -87,20 +87,21 @@ static void add_file(struct mirrors *m, struct mirror *v, const struct domain_di
 
 void backing_plan(struct mirrors *m, const struct domain_disk *disk, struct mirror *v)
 {
-    const struct domain_disk *first = next_below(&m->live, disk);
+    const struct domain_disk *first = backing_of(&m->live, disk);
     bool copyable = true;
     size_t moving = 0;
 
-    if (first != NULL && target_of(m, first->source) != NULL &&
-        strcmp(target_of(m, first->source), v->to) == 0) {
+    if (first != NULL && new_path_of(m, first->source) != NULL &&
+        strcmp(new_path_of(m, first->source), v->to) == 0) {
         return; /* same target as the disk: flatten the chain */
     }
-    for (const struct domain_disk *k = first; k != NULL; k = next_below(&m->live, k)) {
-        const char *to = target_of(m, k->source);
+    for (const struct domain_disk *k = first; k != NULL; k = backing_of(&m->live, k)) {
+        const char *to = new_path_of(m, k->source);
 
         if (to !=
             NULL) { /* Every image above this one must move too, or it would keep its old backing file. */
-            copyable = copyable && ++moving == k->below && !disk_is_bare(to) && describes_itself(m, k);
+            copyable = copyable && ++moving == k->below && !disk_is_device_or_network(to) &&
+                       header_matches_xml(m, k);
         }
     }
     if (!copyable || m->backings + moving > MIRRORS_MAX) {
@@ -110,13 +111,13 @@ void backing_plan(struct mirrors *m, const struct domain_disk *disk, struct mirr
         return;
     }
     for (size_t i = 0; i < moving; i++) {
-        add_file(m, v, first + i);
+        add_backing_file(m, v, first + i);
     }
     if (first != NULL) {
-        v->below = moving > 0 ? target_of(m, first->source) : first->source;
+        v->below = moving > 0 ? new_path_of(m, first->source) : first->source;
         v->below_format = format_of(m, first);
     }
-    v->can_be_exact = disk->writable && describes_itself(m, disk);
+    v->can_be_exact = disk->writable && header_matches_xml(m, disk);
 }
 
 int mirror_open_source(const struct mirrors *m, const char *path, struct stat *st, struct err *e)
@@ -138,7 +139,7 @@ static int copy_file(struct mirrors *m, struct backing_file *f, struct err *e)
     AUTO_CLOSE int from = mirror_open_source(m, f->from, &f->st, e);
     AUTO_CLOSE int to = -1;
     bool reused = false;
-    int rc = from < 0 ? from : volume_make_folders(f->to, e);
+    int rc = from < 0 ? from : volume_make_parent_dirs(f->to, e);
 
     to = rc == RC_OK ? reuse_create(f->from, f->to, &reused, e) : rc;
     if (to < 0) {
@@ -148,7 +149,7 @@ static int copy_file(struct mirrors *m, struct backing_file *f, struct err *e)
     (void)fchmod(to, f->st.st_mode & 0777);
     rc = reused ? copy_all_changes(&m->pace, &(struct copy_pair){from, to, f->from, f->to}, e)
                 : copy_data(&m->pace, from, f->from, to, f->to, e);
-    rc = rc == RC_OK && f->below != NULL ? image_put_below(f->to, f->below, e) : rc;
+    rc = rc == RC_OK && f->below != NULL ? image_set_backing_file(f->to, f->below, e) : rc;
     return rc == RC_OK ? files_sync_folder(f->to, e) : rc;
 }
 
@@ -167,8 +168,8 @@ static bool is_same_chain(const struct domain *before, const struct domain *now,
     const struct domain_disk *a = domain_disk(before, disk), *b = domain_disk(now, disk);
 
     while (a != NULL && b != NULL && strcmp(a->source, b->source) == 0) {
-        a = next_below(before, a);
-        b = next_below(now, b);
+        a = backing_of(before, a);
+        b = backing_of(now, b);
     }
     return a == NULL && b == NULL;
 }

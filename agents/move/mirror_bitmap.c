@@ -16,13 +16,13 @@
 #include "disk/qcow2_walk.h"
 #include "vm/vm.h"
 
-#define RECORDING "storage-migration"
-#define READING   "storage-migration-pass"
-#define CONTEXT   "qemu:dirty-bitmap:" READING
-#define SOCKETS   "/run/clusterd/replica" /* AppArmor lets QEMU create sockets here */
-#define PATH_SIZE 100
-#define ASK_MAX   0xffff0000u /* NBD's limit, aligned; each request prolongs the pause */
-#define RETRY_MS  100
+#define RECORDING          "storage-migration"
+#define READING            "storage-migration-pass"
+#define CONTEXT            "qemu:dirty-bitmap:" READING
+#define SOCKETS            "/run/clusterd/replica" /* AppArmor lets QEMU create sockets here */
+#define PATH_SIZE          100
+#define STATUS_REQUEST_MAX 0xffff0000u /* NBD's limit, aligned; each request prolongs the pause */
+#define RETRY_MS           100
 
 DEFINE_CLEANUP(cleanup_nbd, struct nbd_handle *, nbd_close)
 
@@ -34,8 +34,8 @@ static const char *run_path(const char *name, char out[PATH_SIZE])
     return out;
 }
 
-static int call(const struct mirrors *m, const char *command, struct json_object *args,
-                struct json_object **result, struct err *e)
+static int call_qemu(const struct mirrors *m, const char *command, struct json_object *args,
+                     struct json_object **result, struct err *e)
 {
     struct qmp q;
 
@@ -43,7 +43,7 @@ static int call(const struct mirrors *m, const char *command, struct json_object
     return qmp_call(&q, command, args, result, e);
 }
 
-static struct json_object *bitmap(const char *node, const char *name)
+static struct json_object *bitmap_args(const char *node, const char *name)
 {
     return qmp_object("node:s name:s", node, name);
 }
@@ -59,7 +59,7 @@ int bitmap_begin(const struct mirrors *m, const char *node, struct err *e)
     if (rc == RC_OK && (qemu_user(m->pace.qemu, &uid, &gid) != RC_OK || chown(folder, uid, gid) < 0)) {
         rc = err_set(e, RC_IO, "cannot give the QEMU user ownership of '%s': %s", folder, strerror(errno));
     }
-    return rc == RC_OK ? call(m, "block-dirty-bitmap-add", bitmap(node, RECORDING), NULL, e) : rc;
+    return rc == RC_OK ? call_qemu(m, "block-dirty-bitmap-add", bitmap_args(node, RECORDING), NULL, e) : rc;
 }
 
 /* Starts QEMU's NBD server, waiting up to wait_ms if it is busy. A replication cycle releases the server
@@ -72,8 +72,8 @@ static int start_server(const struct mirrors *m, long wait_ms, struct err *e)
     for (;;) {
         struct json_object *data = qmp_object("path:s", run_path("/nbd", path));
         struct err attempt = ERR_INIT;
-        int rc = call(m, "nbd-server-start", qmp_object("addr:o", qmp_object("type:s data:o", "unix", data)),
-                      NULL, &attempt);
+        int rc = call_qemu(m, "nbd-server-start",
+                           qmp_object("addr:o", qmp_object("type:s data:o", "unix", data)), NULL, &attempt);
 
         if (rc == RC_OK) {
             return RC_OK;
@@ -93,13 +93,13 @@ static void stop_server(const struct mirrors *m)
     char path[PATH_SIZE];
 
     if (access(run_path("/nbd", path), F_OK) == 0 &&
-        call(m, "nbd-server-stop", NULL, NULL, NULL) == RC_OK) { /* this also removes the export */
+        call_qemu(m, "nbd-server-stop", NULL, NULL, NULL) == RC_OK) { /* this also removes the export */
         (void)unlink(path);
     }
 }
 
 /* Atomically moves the recorded writes to a second bitmap. */
-static int rotate(const struct mirrors *m, const char *node, struct err *e)
+static int rotate_bitmap(const struct mirrors *m, const char *node, struct err *e)
 {
     struct json_object *steps = json_object_new_array(), *sources = json_object_new_array();
 
@@ -108,18 +108,18 @@ static int rotate(const struct mirrors *m, const char *node, struct err *e)
                                   qmp_object("node:s name:s disabled:b", node, READING, true)));
     append_json(steps, qmp_action("block-dirty-bitmap-merge",
                                   qmp_object("node:s target:s bitmaps:o", node, READING, sources)));
-    append_json(steps, qmp_action("block-dirty-bitmap-clear", bitmap(node, RECORDING)));
-    return call(m, "transaction", qmp_object("actions:o", steps), NULL, e);
+    append_json(steps, qmp_action("block-dirty-bitmap-clear", bitmap_args(node, RECORDING)));
+    return call_qemu(m, "transaction", qmp_object("actions:o", steps), NULL, e);
 }
 
-static int export(const struct mirrors *m, const char *node, struct err *e)
+static int export_bitmap(const struct mirrors *m, const char *node, struct err *e)
 {
     struct json_object *bitmaps = json_object_new_array();
 
     append_json(bitmaps, json_object_new_string(READING));
-    return call(m, "block-export-add",
-                qmp_object("type:s id:s node-name:s name:s bitmaps:o", "nbd", READING, node, "", bitmaps),
-                NULL, e);
+    return call_qemu(
+        m, "block-export-add",
+        qmp_object("type:s id:s node-name:s name:s bitmaps:o", "nbd", READING, node, "", bitmaps), NULL, e);
 }
 
 struct reading {
@@ -156,7 +156,7 @@ static int read_export(struct buf *written, struct err *e)
     while (ok && r.at < (uint64_t)size) {
         uint64_t at = r.at, left = (uint64_t)size - at;
 
-        ok = nbd_block_status(nbd, left < ASK_MAX ? left : ASK_MAX, at,
+        ok = nbd_block_status(nbd, left < STATUS_REQUEST_MAX ? left : STATUS_REQUEST_MAX, at,
                               (nbd_extent_callback){.callback = add_extents, .user_data = &r}, 0) == 0 &&
              r.at > at;
     }
@@ -168,15 +168,16 @@ static int read_export(struct buf *written, struct err *e)
     return written->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
 }
 
-int bitmap_take(const struct mirrors *m, const char *node, long wait_ms, struct buf *written, struct err *e)
+int bitmap_collect_writes(const struct mirrors *m, const char *node, long wait_ms, struct buf *written,
+                          struct err *e)
 {
     int rc = start_server(m, wait_ms, e);
 
-    rc = rc == RC_OK ? rotate(m, node, e) : rc;
-    rc = rc == RC_OK ? export(m, node, e) : rc;
+    rc = rc == RC_OK ? rotate_bitmap(m, node, e) : rc;
+    rc = rc == RC_OK ? export_bitmap(m, node, e) : rc;
     rc = rc == RC_OK ? read_export(written, e) : rc;
     stop_server(m);
-    return rc == RC_OK ? call(m, "block-dirty-bitmap-remove", bitmap(node, READING), NULL, e) : rc;
+    return rc == RC_OK ? call_qemu(m, "block-dirty-bitmap-remove", bitmap_args(node, READING), NULL, e) : rc;
 }
 
 int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct err *e)
@@ -188,7 +189,7 @@ int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct
     if (v->switched || stat(v->overlay, &st) < 0 || qemu_has_open(m->pace.qemu, &st) != 1) {
         return RC_OK;
     }
-    rc = call(m, "query-block", NULL, &disks, e);
+    rc = call_qemu(m, "query-block", NULL, &disks, e);
     for (size_t i = 0; rc == RC_OK && i < json_object_array_length(disks); i++) {
         if (strstr(qmp_text(json_object_array_get_idx(disks, i), "inserted.file"), v->overlay) != NULL) {
             rc = err_set(e, RC_FAILED,
@@ -200,7 +201,7 @@ int overlay_check_unused(const struct mirrors *m, const struct mirror *v, struct
     return rc;
 }
 
-void bitmaps_end(const struct mirrors *m)
+void bitmaps_remove(const struct mirrors *m)
 {
     AUTO_JSON struct json_object *nodes = NULL;
     char folder[PATH_SIZE];
@@ -209,7 +210,7 @@ void bitmaps_end(const struct mirrors *m)
         return;
     }
     stop_server(m);
-    if (call(m, "query-named-block-nodes", qmp_object("flat:b", true), &nodes, NULL) != RC_OK) {
+    if (call_qemu(m, "query-named-block-nodes", qmp_object("flat:b", true), &nodes, NULL) != RC_OK) {
         return;
     }
     for (size_t i = 0; i < json_object_array_length(nodes); i++) {
@@ -220,8 +221,8 @@ void bitmaps_end(const struct mirrors *m)
             const char *name = qmp_text(json_object_array_get_idx(all, k), "name");
 
             if (strcmp(name, RECORDING) == 0 || strcmp(name, READING) == 0) {
-                (void)call(m, "block-dirty-bitmap-remove", bitmap(qmp_text(node, "node-name"), name), NULL,
-                           NULL);
+                (void)call_qemu(m, "block-dirty-bitmap-remove",
+                                bitmap_args(qmp_text(node, "node-name"), name), NULL, NULL);
             }
         }
     }

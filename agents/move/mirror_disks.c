@@ -30,21 +30,22 @@
 #include "move/mirror.h"
 #include "move/reuse.h"
 
-#define LOOK_MS    100
+#define POLL_MS    100
 #define LIBVIRT_MS 40000 /* a restarting libvirtd exits within 30 s */
 #define X(text)    ((const xmlChar *)(text))
 #define FULL       (1ull << 20)
 
 /* Compares by name as well as by inode, because a path may no longer lead to the file that QEMU opened
  * (D1). */
-static bool is_file(const char *a, const char *b)
+static bool is_same_file(const char *a, const char *b)
 {
     return strcmp(a, b) == 0 || files_same(a, b);
 }
 
 /* ---- selecting the disks ---- */
 
-static int add(struct mirrors *m, size_t disk, const char *from, const char *to, bool plans, struct err *e)
+static int add_mirror(struct mirrors *m, size_t disk, const char *from, const char *to, bool plans,
+                      struct err *e)
 {
     const struct domain_disk *k = &m->live.disks[disk];
     struct mirror *v = &m->v[m->n];
@@ -54,9 +55,9 @@ static int add(struct mirrors *m, size_t disk, const char *from, const char *to,
     }
     *v = (struct mirror){.from = from, .to = to, .format = image_format(k)};
     v->old_format = v->format;
-    v->device = disk_is_bare(to);
+    v->device = disk_is_device_or_network(to);
     (void)snprintf(v->disk, sizeof v->disk, "%s", k->target);
-    v->switched = is_file(k->source, to);
+    v->switched = is_same_file(k->source, to);
     if (!v->device) {
         (void)snprintf(v->overlay, sizeof v->overlay, "%s" SWITCH_SUFFIX, to);
     }
@@ -74,7 +75,7 @@ static int add(struct mirrors *m, size_t disk, const char *from, const char *to,
 static bool find_disk(const struct mirrors *m, const char *from, const char *to, size_t *disk)
 {
     for (size_t i = 0; i < m->live.n_disks; i++) {
-        if (is_file(m->live.disks[i].source, from) || is_file(m->live.disks[i].source, to)) {
+        if (is_same_file(m->live.disks[i].source, from) || is_same_file(m->live.disks[i].source, to)) {
             *disk = i;
             return true;
         }
@@ -98,7 +99,7 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
     for (size_t i = 0; rc == RC_OK && i < m->paths.n; i += 2) {
         const char *from = m->paths.v[i], *to = m->paths.v[i + 1];
 
-        if (firmware_folder_is(from)) {
+        if (firmware_dir_is_of_vm(from)) {
             continue;
         }
         if (!find_disk(m, from, to, &disk)) {
@@ -108,10 +109,10 @@ int mirrors_init(struct mirrors *m, bool all, struct err *e)
         } else if (image_is_medium(&m->live.disks[disk])) {
             ocf_say("stays: %s", from); /* the guest would notice a media change */
         } else if (m->live.disks[disk].below == 0) {
-            rc = add(m, disk, from, to, all, e);
+            rc = add_mirror(m, disk, from, to, all, e);
         } else if (!all && is_overlay_for(&m->live.disks[disk - 1], to)) {
-            rc = add(m, disk - 1, from, to, false, e);
-        } else if (!all && is_file(m->live.disks[disk].source, to) && m->backings < MIRRORS_MAX) {
+            rc = add_mirror(m, disk - 1, from, to, false, e);
+        } else if (!all && is_same_file(m->live.disks[disk].source, to) && m->backings < MIRRORS_MAX) {
             m->backing[m->backings++] = (struct backing_file){.from = from, .to = to};
         }
     }
@@ -153,7 +154,7 @@ char *mirror_xml(const struct mirrors *m, const struct mirror *v, struct err *e)
 
 /* ---- block job state ---- */
 
-static const char *text_of(const xmlChar *attribute)
+static const char *text_or_empty(const xmlChar *attribute)
 {
     return attribute != NULL ? (const char *)attribute : "";
 }
@@ -162,7 +163,7 @@ static const char *text_of(const xmlChar *attribute)
 static bool is_source(const xmlNode *source, const char *name)
 {
     const xmlNode *server = xml_child(source, "host", false);
-    AUTO_XML_TEXT xmlChar *path = xmlGetNoNsProp(source, X(disk_is_bare(name) ? "dev" : "file"));
+    AUTO_XML_TEXT xmlChar *path = xmlGetNoNsProp(source, X(disk_is_device_or_network(name) ? "dev" : "file"));
     AUTO_XML_TEXT xmlChar *protocol = xmlGetNoNsProp(source, X("protocol"));
     AUTO_XML_TEXT xmlChar *image = xmlGetNoNsProp(source, X("name"));
     AUTO_XML_TEXT xmlChar *host = server != NULL ? xmlGetNoNsProp(server, X("name")) : NULL;
@@ -170,15 +171,16 @@ static bool is_source(const xmlNode *source, const char *name)
     char text[NET_DISK_SIZE];
 
     if (protocol == NULL) {
-        return strcmp(text_of(path), name) == 0;
+        return strcmp(text_or_empty(path), name) == 0;
     }
-    return net_disk_text(text_of(protocol), text_of(host), text_of(port), text_of(image), text) &&
+    return net_disk_format(text_or_empty(protocol), text_or_empty(host), text_or_empty(port),
+                           text_or_empty(image), text) &&
            strcmp(text, name) == 0;
 }
 
 /* Derives the block copy's state from the live XML. Just before a job ends, libvirt shows it without type
  * and state, and still shows the old file. */
-static enum mirror_state state_of(const struct domain_disk *k, const struct mirror *v)
+static enum mirror_state block_copy_state(const struct domain_disk *k, const struct mirror *v)
 {
     const xmlNode *job = xml_child(k->node, "mirror", false), *source = xml_child(job, "source", false);
     AUTO_XML_TEXT xmlChar *kind = job != NULL ? xmlGetNoNsProp(job, X("job")) : NULL;
@@ -195,13 +197,13 @@ static enum mirror_state state_of(const struct domain_disk *k, const struct mirr
     return state;
 }
 
-static void look_at(struct mirrors *m, struct mirror *v, const struct domain *now)
+static void refresh_mirror(struct mirrors *m, struct mirror *v, const struct domain *now)
 {
     const struct domain_disk *k = domain_disk(now, v->disk);
     virDomainBlockJobInfo info;
 
-    v->state = k != NULL ? state_of(k, v) : MIRROR_NONE;
-    v->switched = k != NULL && is_file(k->source, v->to);
+    v->state = k != NULL ? block_copy_state(k, v) : MIRROR_NONE;
+    v->switched = k != NULL && is_same_file(k->source, v->to);
     v->on_overlay = k != NULL && is_overlay_for(k, v->to);
     if ((v->state == MIRROR_COPIES || v->state == MIRROR_READY) &&
         virDomainGetBlockJobInfo(m->dom, v->disk, &info, 0) == 1) {
@@ -211,7 +213,7 @@ static void look_at(struct mirrors *m, struct mirror *v, const struct domain *no
 }
 
 /* Reconnects after a restart of libvirtd. The block jobs keep running, and the new libvirtd finds them. */
-static int reconnect(struct mirrors *m, struct err *e)
+static int reconnect_libvirt(struct mirrors *m, struct err *e)
 {
     long until = ocf_now_ms() + LIBVIRT_MS;
     struct err ignored = ERR_INIT;
@@ -234,31 +236,31 @@ static int reconnect(struct mirrors *m, struct err *e)
                 return err_set(e, RC_NOT_FOUND, "the VM stopped during the copy");
             }
         }
-        ocf_sleep_ms(LOOK_MS);
+        ocf_sleep_ms(POLL_MS);
     } while (ocf_now_ms() < until);
     return err_set(e, RC_UNREACHABLE, "libvirtd stopped responding");
 }
 
-int mirrors_look(struct mirrors *m, struct err *e)
+int mirrors_refresh(struct mirrors *m, struct err *e)
 {
     CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
     struct err ignored = ERR_INIT;
     int rc = vm_load_live(m->dom, &now, &ignored);
 
     if (rc != RC_OK) {
-        rc = reconnect(m, e);
+        rc = reconnect_libvirt(m, e);
         rc = rc == RC_OK ? vm_load_live(m->dom, &now, e) : rc;
     }
 
     for (size_t i = 0; rc == RC_OK && i < m->n; i++) {
-        look_at(m, &m->v[i], &now);
+        refresh_mirror(m, &m->v[i], &now);
     }
     return rc;
 }
 
 /* ---- the new files: sparse, with the options of the old ones ---- */
 
-static void folder_of(const char *path, char out[PATH_MAX])
+static void directory_of(const char *path, char out[PATH_MAX])
 {
     (void)snprintf(out, PATH_MAX, "%.*s", (int)(strrchr(path, '/') - path), path);
 }
@@ -285,7 +287,7 @@ static int check_qcow2(const struct mirror *v, const struct qcow2 *q, struct err
 }
 
 /* Returns the bytes allocated to a file, or 0 if it is missing. */
-static unsigned long long taken(const char *path)
+static unsigned long long allocated_bytes(const char *path)
 {
     struct stat st;
 
@@ -299,7 +301,7 @@ unsigned long long mirrors_written(const struct mirrors *m)
     for (size_t i = 0; i < m->n; i++) {
         const struct mirror *v = &m->v[i];
 
-        sum += v->made && v->exact == NULL ? taken(v->to) : v->device ? v->done : 0;
+        sum += v->made && v->exact == NULL ? allocated_bytes(v->to) : v->device ? v->done : 0;
     }
     return sum;
 }
@@ -319,39 +321,39 @@ unsigned long long mirror_size(const struct mirrors *m, const struct mirror *v)
 }
 
 /* Returns the additional space that the copy of a file needs, allowing for a kept file that it reuses. */
-static unsigned long long growth(const char *path)
+static unsigned long long extra_space_for_copy(const char *path)
 {
-    unsigned long long all = taken(path), kept = reuse_bytes(path);
+    unsigned long long all = allocated_bytes(path), kept = reuse_bytes(path);
 
     return all > kept ? all - kept : 0;
 }
 
 /* Returns the space needed for a disk and its backing files. A device counts in full, because it does not
  * report holes. */
-static unsigned long long needed(const struct mirrors *m, const struct mirror *v)
+static unsigned long long space_needed_for_disk(const struct mirrors *m, const struct mirror *v)
 {
     struct stat st;
     unsigned long long sum =
-        stat(v->from, &st) == 0 && S_ISREG(st.st_mode) ? growth(v->from) : mirror_size(m, v);
+        stat(v->from, &st) == 0 && S_ISREG(st.st_mode) ? extra_space_for_copy(v->from) : mirror_size(m, v);
 
     for (size_t i = 0; i < m->backings; i++) {
-        sum += m->backing[i].disk == v ? growth(m->backing[i].from) : 0;
+        sum += m->backing[i].disk == v ? extra_space_for_copy(m->backing[i].from) : 0;
     }
     return sum;
 }
 
 /* Checks the free space on the target volume of `first`, because a full volume pauses every VM that writes
  * to it. */
-static int check_room(const struct mirrors *m, const struct mirror *first, struct err *e)
+static int check_free_space(const struct mirrors *m, const struct mirror *first, struct err *e)
 {
     char folder[PATH_MAX], other[PATH_MAX];
     unsigned long long need = 0, room;
     int rc;
 
-    folder_of(first->to, folder);
+    directory_of(first->to, folder);
     for (size_t i = 0; i < m->n; i++) {
-        folder_of(m->v[i].to, other);
-        need += !m->v[i].switched && is_same_volume(folder, other) ? needed(m, &m->v[i]) : 0;
+        directory_of(m->v[i].to, other);
+        need += !m->v[i].switched && is_same_volume(folder, other) ? space_needed_for_disk(m, &m->v[i]) : 0;
     }
     rc = volume_check_space(folder, need, &room);
     if (rc == RC_IO) {
@@ -367,7 +369,7 @@ static int check_room(const struct mirrors *m, const struct mirror *first, struc
 
 /* ---- creating the files ---- */
 
-static int fill_raw(const struct mirrors *m, const struct mirror *v, int fd, struct err *e)
+static int init_raw_file(const struct mirrors *m, const struct mirror *v, int fd, struct err *e)
 {
     unsigned long long size = mirror_size(m, v);
 
@@ -380,7 +382,7 @@ static int fill_raw(const struct mirrors *m, const struct mirror *v, int fd, str
                          strerror(errno));
 }
 
-static int fill_qcow2(const struct mirror *v, struct err *e)
+static int init_qcow2_file(const struct mirror *v, struct err *e)
 {
     struct qcow2 q = {0};
     int rc = qcow2_read(v->from, &q, e);
@@ -391,7 +393,7 @@ static int fill_qcow2(const struct mirror *v, struct err *e)
 
 /* Activates and opens a target that is not a file. An earlier job has created or checked the target (D6,
  * D12). A larger target gets a slice, because QEMU copies only between disks of equal size. */
-static int wake(const struct mirrors *m, struct mirror *v, struct err *e)
+static int open_non_file_target(const struct mirrors *m, struct mirror *v, struct err *e)
 {
     unsigned long long size = mirror_size(m, v);
     bool qcow2 = strcmp(v->old_format, "qcow2") == 0 && v->from[0] == '/', activated;
@@ -407,7 +409,7 @@ static int wake(const struct mirrors *m, struct mirror *v, struct err *e)
 }
 
 /* Creates the disk's new file, under a name that was never used before (D3). */
-static int make(struct mirrors *m, struct mirror *v, struct err *e)
+static int create_target_file(struct mirrors *m, struct mirror *v, struct err *e)
 {
     struct stat st;
     bool reused;
@@ -428,9 +430,9 @@ static int make(struct mirrors *m, struct mirror *v, struct err *e)
         (void)fchmod(fd, st.st_mode & 0777); /* libvirt sets the owner to QEMU's user */
     }
     if (v->exact != NULL) {
-        m->pace.total += taken(v->from);
+        m->pace.total += allocated_bytes(v->from);
     } else {
-        rc = strcmp(v->format, "raw") == 0 ? fill_raw(m, v, fd, e) : fill_qcow2(v, e);
+        rc = strcmp(v->format, "raw") == 0 ? init_raw_file(m, v, fd, e) : init_qcow2_file(v, e);
     }
     (void)close(fd);
     return rc == RC_OK ? files_sync_folder(v->to, e) : rc;
@@ -438,23 +440,25 @@ static int make(struct mirrors *m, struct mirror *v, struct err *e)
 
 int mirrors_make_files(struct mirrors *m, struct err *e)
 {
-    int rc = exact_choose(m, e);
+    int rc = exact_choose_disks(m, e);
 
     for (size_t i = 0; i < m->backings; i++) {
         (void)reuse_offer(m->backing[i].from, m->backing[i].to);
-        m->pace.total += taken(m->backing[i].from);
+        m->pace.total += allocated_bytes(m->backing[i].from);
     }
     reuse_confirm();
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
-        rc = m->v[i].device ? RC_OK : volume_make_folders(m->v[i].to, e);
-        rc = rc == RC_OK && !m->v[i].device ? check_room(m, &m->v[i], e) : rc;
+        rc = m->v[i].device ? RC_OK : volume_make_parent_dirs(m->v[i].to, e);
+        rc = rc == RC_OK && !m->v[i].device ? check_free_space(m, &m->v[i], e) : rc;
     }
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
-        rc = m->v[i].switched ? RC_OK : m->v[i].device ? wake(m, &m->v[i], e) : make(m, &m->v[i], e);
+        rc = m->v[i].switched ? RC_OK
+             : m->v[i].device ? open_non_file_target(m, &m->v[i], e)
+                              : create_target_file(m, &m->v[i], e);
     }
     if (rc != RC_OK) {
-        bitmaps_end(m);
-        mirrors_drop_files(m);
+        bitmaps_remove(m);
+        mirrors_delete_unused_files(m);
     }
     return rc;
 }
@@ -490,14 +494,14 @@ void mirrors_sync(const struct mirrors *m)
     (void)bounded_ask(sync_all, ocf_int("stall_ms"), &said);
 }
 
-bool mirror_is_full(const struct mirror *v)
+bool mirror_volume_is_full(const struct mirror *v)
 {
     unsigned long long room;
 
     return !v->device && volume_check_space(v->to, 0, &room) != RC_IO && room < FULL;
 }
 
-void mirrors_drop_files(struct mirrors *m)
+void mirrors_delete_unused_files(struct mirrors *m)
 {
     bool unused = true;
 

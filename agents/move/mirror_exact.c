@@ -56,7 +56,7 @@ static int copy_part(void *ctx, struct range part, struct err *e)
 
 /* ---- selecting the disks ---- */
 
-static void release(struct mirror *v)
+static void free_exact_copy(struct mirror *v)
 {
     struct exact *x = STEAL(v->exact);
 
@@ -87,7 +87,7 @@ static int begin_tracking(const struct mirrors *m, struct mirror *v, struct err 
 }
 
 /* Sets up an exact copy and tries each step of a pass, so that problems show before anything is copied. */
-static int prepare(struct mirrors *m, struct mirror *v, uint64_t most_l2_bytes, struct err *e)
+static int prepare_exact_copy(struct mirrors *m, struct mirror *v, uint64_t most_l2_bytes, struct err *e)
 {
     CLEANUP(buf_fini) struct buf written = BUF_INIT;
     struct exact *x = calloc(1, sizeof *x);
@@ -108,7 +108,7 @@ static int prepare(struct mirrors *m, struct mirror *v, uint64_t most_l2_bytes, 
     }
     copy_bypass_cache(x->files.from);
     rc = begin_tracking(m, v, e);
-    rc = rc == RC_OK ? bitmap_take(m, x->node, SERVER_MS, &written, e) : rc;
+    rc = rc == RC_OK ? bitmap_collect_writes(m, x->node, SERVER_MS, &written, e) : rc;
     return rc == RC_OK && is_qcow2(v) ? qcow2_walk(&x->walk, NULL, 0, e) : rc;
 }
 
@@ -127,7 +127,7 @@ static bool is_large_and_sparse(const struct mirrors *m, const struct mirror *v)
 
 /* Chooses an exact copy for a disk with internal snapshots, a kept file or mostly holes. `keep` also needs
  * one, because a block copy rearranges a qcow2 file, and a move back could then reuse nothing. */
-static int choose(struct mirrors *m, struct mirror *v, struct err *e)
+static int choose_copy_method(struct mirrors *m, struct mirror *v, struct err *e)
 {
     struct qcow2 q = {0};
     struct err why = ERR_INIT;
@@ -135,10 +135,10 @@ static int choose(struct mirrors *m, struct mirror *v, struct err *e)
     bool useful = reuse_offer(v->from, v->to) || (is_qcow2(v) && ocf_bool("keep"));
     bool sparse = !needed && !useful && is_large_and_sparse(m, v);
 
-    if ((!needed && !useful && !sparse) || prepare(m, v, sparse ? L2_MAX : 0, &why) == RC_OK) {
+    if ((!needed && !useful && !sparse) || prepare_exact_copy(m, v, sparse ? L2_MAX : 0, &why) == RC_OK) {
         return RC_OK;
     }
-    release(v);
+    free_exact_copy(v);
     reuse_withdraw(v->from, why.msg);
     if (sparse) {
         ocf_say("note: the copy of disk %s cannot skip its holes: %s", v->disk, why.msg);
@@ -147,18 +147,18 @@ static int choose(struct mirrors *m, struct mirror *v, struct err *e)
                   : RC_OK;
 }
 
-int exact_choose(struct mirrors *m, struct err *e)
+int exact_choose_disks(struct mirrors *m, struct err *e)
 {
     int rc = RC_OK;
 
-    bitmaps_end(m);
+    bitmaps_remove(m);
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
-        rc = m->v[i].can_be_exact ? choose(m, &m->v[i], e) : RC_OK;
+        rc = m->v[i].can_be_exact ? choose_copy_method(m, &m->v[i], e) : RC_OK;
     }
     return rc;
 }
 
-bool exact_any(const struct mirrors *m)
+bool has_exact_copies(const struct mirrors *m)
 {
     for (size_t i = 0; i < m->n; i++) {
         if (m->v[i].exact != NULL) {
@@ -187,11 +187,11 @@ int exact_copy(struct mirrors *m, struct err *e)
     return rc;
 }
 
-static int copy_written(const struct mirrors *m, const struct mirror *v, struct err *e)
+static int copy_changed_ranges(const struct mirrors *m, const struct mirror *v, struct err *e)
 {
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
     struct exact *x = v->exact;
-    int rc = bitmap_take(m, x->node, 0, &list, e);
+    int rc = bitmap_collect_writes(m, x->node, 0, &list, e);
     const struct range *written = (const void *)list.data;
     size_t n = list.len / sizeof *written;
 
@@ -205,12 +205,12 @@ static int copy_written(const struct mirrors *m, const struct mirror *v, struct 
     return rc == RC_OK ? copy_finish(&x->files, e) : rc;
 }
 
-static int pass(struct mirrors *m, struct err *e)
+static int copy_pass(struct mirrors *m, struct err *e)
 {
-    int rc = mirrors_look(m, e);
+    int rc = mirrors_refresh(m, e);
 
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
-        rc = m->v[i].exact != NULL ? copy_written(m, &m->v[i], e) : RC_OK;
+        rc = m->v[i].exact != NULL ? copy_changed_ranges(m, &m->v[i], e) : RC_OK;
     }
     return rc;
 }
@@ -220,10 +220,10 @@ int exact_catch_up(struct mirrors *m, struct err *e)
     uint64_t least = UINT64_MAX;
     long better_ms = 0;
 
-    while (exact_any(m) && !ocf_bool("quick")) {
+    while (has_exact_copies(m) && !ocf_bool("quick")) {
         uint64_t before = m->pace.total, written;
         long began = ocf_now_ms();
-        int rc = pass(m, e);
+        int rc = copy_pass(m, e);
 
         written = m->pace.total - before;
         if (rc != RC_OK || written <= SMALL || ocf_now_ms() - began <= SHORT_MS) {
@@ -233,7 +233,7 @@ int exact_catch_up(struct mirrors *m, struct err *e)
             least = written - written / 8;
             better_ms = ocf_now_ms();
         } else if (ocf_now_ms() - better_ms > ocf_int("stall_ms")) {
-            return mirrors_too_busy(written, e);
+            return mirrors_fail_too_busy(written, e);
         }
     }
     return RC_OK;
@@ -241,7 +241,7 @@ int exact_catch_up(struct mirrors *m, struct err *e)
 
 /* ---- the overlay ---- */
 
-static void describe_disk(const struct mirrors *m, const char *name, xmlNode *list)
+static void add_snapshot_disk_xml(const struct mirrors *m, const char *name, xmlNode *list)
 {
     xmlNode *disk = xmlNewChild(list, NULL, X("disk"), NULL);
 
@@ -267,7 +267,8 @@ static int add_overlays(const struct mirrors *m, const struct domain *now, struc
 
     for (size_t i = 0; doc != NULL && i < now->n_disks; i++) {
         if (now->disks[i].below == 0 && now->disks[i].target[0] != '\0') {
-            describe_disk(m, now->disks[i].target, xml_child(xmlDocGetRootElement(doc), "disks", false));
+            add_snapshot_disk_xml(m, now->disks[i].target,
+                                  xml_child(xmlDocGetRootElement(doc), "disks", false));
         }
     }
     if (doc != NULL) {
@@ -305,7 +306,7 @@ int exact_complete(struct mirrors *m, struct err *e)
     CLEANUP(domain_fini) struct domain now = {.n_disks = 0};
     int rc;
 
-    if (!exact_any(m) && m->backings == 0) {
+    if (!has_exact_copies(m) && m->backings == 0) {
         return RC_OK;
     }
     rc = vm_load_live(m->dom, &now, e);
@@ -317,12 +318,12 @@ int exact_complete(struct mirrors *m, struct err *e)
         rc = rc == RC_OK ? check_no_snapshots(&m->v[i], e) : rc;
     }
     m->pace.limit = 0;
-    rc = rc == RC_OK && exact_any(m) ? add_overlays(m, &now, e) : rc;
-    rc = rc == RC_OK ? pass(m, e) : rc;
+    rc = rc == RC_OK && has_exact_copies(m) ? add_overlays(m, &now, e) : rc;
+    rc = rc == RC_OK ? copy_pass(m, e) : rc;
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
         const struct mirror *v = &m->v[i];
 
-        rc = v->exact != NULL && v->below != NULL ? image_put_below(v->to, v->below, e) : RC_OK;
+        rc = v->exact != NULL && v->below != NULL ? image_set_backing_file(v->to, v->below, e) : RC_OK;
     }
     return rc;
 }
@@ -347,16 +348,16 @@ static int remove_overlay(struct mirrors *m, const struct mirror *v, struct err 
                            v->overlay, v->disk, virt_why());
         }
         ocf_sleep_ms(POLL_MS);
-        rc = mirrors_look(m, e);
+        rc = mirrors_refresh(m, e);
     }
     return rc;
 }
 
-int exact_end(struct mirrors *m, struct err *e)
+int exact_remove_overlays(struct mirrors *m, struct err *e)
 {
     int rc = RC_OK;
 
-    bitmaps_end(m);
+    bitmaps_remove(m);
     for (size_t i = 0; i < m->n && rc == RC_OK; i++) {
         rc = remove_overlay(m, &m->v[i], e);
         rc = rc == RC_OK ? overlay_check_unused(m, &m->v[i], e) : rc;
@@ -370,6 +371,6 @@ int exact_end(struct mirrors *m, struct err *e)
 void exact_fini(struct mirrors *m)
 {
     for (size_t i = 0; i < m->n; i++) {
-        release(&m->v[i]);
+        free_exact_copy(&m->v[i]);
     }
 }

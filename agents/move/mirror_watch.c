@@ -14,14 +14,14 @@
 #include "base/ocf.h"
 #include "base/virt.h"
 
-#define LOOK_MS   100
-#define NEAR_MS   10
-#define SWITCH_MS 5
-#define SAY_MS    500
-#define EMPTY     16            /* holes may be copied this many times faster than data */
-#define FAIR_MS   1000          /* burst allowance, because QEMU writes in steps */
-#define BUFFER    (16ull << 20) /* QEMU copies this much of a disk at a time */
-#define SMALL     (8ull << 20)  /* pause the guest when this little is left to copy */
+#define POLL_MS      100
+#define NEAR_MS      10
+#define SWITCH_MS    5
+#define PROGRESS_MS  500
+#define HOLE_SPEEDUP 16            /* holes may be copied this many times faster than data */
+#define BURST_MS     1000          /* burst allowance, because QEMU writes in steps */
+#define BUFFER       (16ull << 20) /* QEMU copies this much of a disk at a time */
+#define SMALL        (8ull << 20)  /* pause the guest when this little is left to copy */
 
 /* The progress of all block copies, in bytes and milliseconds. */
 static struct {
@@ -36,7 +36,7 @@ static struct {
     long began_ms;
 } p;
 
-static void count(const struct mirrors *m)
+static void update_progress(const struct mirrors *m)
 {
     long now = ocf_now_ms();
     double fraction;
@@ -56,7 +56,7 @@ static void count(const struct mirrors *m)
     }
     fraction = p.total > 0 ? 1.0 - (double)p.left / (double)p.total : 0;
     p.fraction = fraction > p.fraction ? fraction : p.fraction;
-    if (p.total > 0 && now - p.said_ms >= SAY_MS) {
+    if (p.total > 0 && now - p.said_ms >= PROGRESS_MS) {
         p.said_ms = now;
         ocf_say("progress: %.2f remaining=%llu total=%llu", p.fraction, p.left, p.total);
     }
@@ -80,7 +80,7 @@ static void set_speed(const struct mirrors *m, unsigned long long speed)
  * do not grow. A sparse disk then takes little longer than its data alone. Any excess when data resumes is
  * compensated by a lower limit.
  */
-static void steer(const struct mirrors *m)
+static void adjust_speed_limit(const struct mirrors *m)
 {
     unsigned long long limit = (unsigned long long)ocf_int("limit"), done = p.total - p.left, written, fair;
 
@@ -88,7 +88,7 @@ static void steer(const struct mirrors *m)
         return;
     }
     written = mirrors_written(m);
-    fair = limit * (unsigned long long)(ocf_now_ms() - p.began_ms + FAIR_MS) / 1000;
+    fair = limit * (unsigned long long)(ocf_now_ms() - p.began_ms + BURST_MS) / 1000;
     /*
      * Each increase wakes a throttled job for one more buffer, and QEMU charges that to its next pause. If
      * the buffer put the copy ahead again, the limit would flap, and that pause would grow without bound. So
@@ -99,7 +99,7 @@ static void steer(const struct mirrors *m)
     } else if (done >= p.first || written - p.written > (done - p.steered) / 4) {
         set_speed(m, limit);
     } else {
-        set_speed(m, p.speed < limit * EMPTY ? p.speed * 2 : p.speed);
+        set_speed(m, p.speed < limit * HOLE_SPEEDUP ? p.speed * 2 : p.speed);
     }
     p.written = written;
     p.steered = done;
@@ -122,21 +122,21 @@ static bool all_ready(const struct mirrors *m)
 }
 
 /* Fails if a block job has disappeared. libvirt does not report why a job failed. */
-static int check_lost(const struct mirrors *m, struct err *e)
+static int check_jobs_exist(const struct mirrors *m, struct err *e)
 {
     for (size_t i = 0; i < m->n; i++) {
         const struct mirror *v = &m->v[i];
 
         if (needs_job(v) && v->state == MIRROR_NONE) {
             return err_set(e, RC_FAILED, "the copy of disk %s to '%s' failed: %s", v->disk, v->to,
-                           mirror_is_full(v) ? "the target volume is full"
-                                             : "a write failed, or the block job was aborted");
+                           mirror_volume_is_full(v) ? "the target volume is full"
+                                                    : "a write failed, or the block job was aborted");
         }
     }
     return RC_OK;
 }
 
-int mirrors_too_busy(unsigned long long left, struct err *e)
+int mirrors_fail_too_busy(unsigned long long left, struct err *e)
 {
     (void)err_set(
         e, RC_TIMED_OUT,
@@ -147,10 +147,10 @@ int mirrors_too_busy(unsigned long long left, struct err *e)
     return RC_TIMED_OUT;
 }
 
-static int stalled(struct err *e)
+static int fail_stalled(struct err *e)
 {
     if (p.total - p.left > p.done + SMALL) {
-        return mirrors_too_busy(p.left, e);
+        return mirrors_fail_too_busy(p.left, e);
     }
     return err_set(e, RC_TIMED_OUT,
                    "the disk copy made no progress for %s (%s still to copy); check whether the target "
@@ -159,7 +159,7 @@ static int stalled(struct err *e)
 }
 
 /* Returns true if the wait is over. If the guest is paused (`still`), all copies must be in sync. */
-static bool is_enough(const struct mirrors *m, bool still)
+static bool copies_are_ready(const struct mirrors *m, bool still)
 {
     if (!still && ocf_bool("quick") && p.first > 0 && p.total - p.left >= p.first) {
         return true;
@@ -168,14 +168,14 @@ static bool is_enough(const struct mirrors *m, bool still)
 }
 
 /* Returns the polling interval, which shrinks near the end so that a finished copy does not wait. With a
- * bandwidth limit it is constant, because steer() needs even steps. */
-static long pause_ms(void)
+ * bandwidth limit it is constant, because adjust_speed_limit() needs even steps. */
+static long poll_interval_ms(void)
 {
     unsigned long long done = p.total - p.left;
     double half = done > 0 ? (double)(ocf_now_ms() - p.began_ms) * (double)p.left / (double)done / 2 : 0;
 
-    if (ocf_int("limit") > 0 || half > LOOK_MS || ocf_now_ms() - p.better_ms > FAIR_MS) {
-        return LOOK_MS;
+    if (ocf_int("limit") > 0 || half > POLL_MS || ocf_now_ms() - p.better_ms > BURST_MS) {
+        return POLL_MS;
     }
     return half > NEAR_MS ? (long)half : NEAR_MS;
 }
@@ -190,29 +190,29 @@ int mirrors_watch(struct mirrors *m, bool still, struct err *e)
     }
     p.better_ms = 0;
     for (;;) {
-        rc = mirrors_look(m, e);
-        rc = rc == RC_OK ? check_lost(m, e) : rc;
+        rc = mirrors_refresh(m, e);
+        rc = rc == RC_OK ? check_jobs_exist(m, e) : rc;
         if (rc != RC_OK) {
             return rc;
         }
-        count(m);
+        update_progress(m);
         if (bounded_cancelled()) {
             return err_set(e, RC_FAILED, "the operation was cancelled");
         }
-        if (is_enough(m, still)) {
+        if (copies_are_ready(m, still)) {
             return RC_OK;
         }
         if (!still) {
-            steer(m);
+            adjust_speed_limit(m);
         }
         if (ocf_now_ms() - p.better_ms > ocf_int("stall_ms")) {
-            return stalled(e);
+            return fail_stalled(e);
         }
-        ocf_sleep_ms(still ? SWITCH_MS : pause_ms());
+        ocf_sleep_ms(still ? SWITCH_MS : poll_interval_ms());
     }
 }
 
-void mirrors_hurry(const struct mirrors *m)
+void mirrors_remove_limit(const struct mirrors *m)
 {
     set_speed(m, 0);
 }

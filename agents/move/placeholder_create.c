@@ -93,7 +93,7 @@ static int check_driver(const char *type, struct err *e)
  * volume. */
 static int check_mount_point(const char *path, struct err *e)
 {
-    CLEANUP(shared_fini) struct shared s = {.n = 0};
+    CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
     char real[PATH_MAX];
 
     if (relative_to(ocf_get("volume_dir"), path) == NULL) {
@@ -102,7 +102,7 @@ static int check_mount_point(const char *path, struct err *e)
     if (files_mkdirs(path, 0755, e) != RC_OK) {
         return RC_IO;
     }
-    if (shared_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
+    if (mount_table_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
         return err_set(e, RC_IO, "cannot read its mount table");
     }
     mounts_resolve(path, real, sizeof real);
@@ -179,7 +179,7 @@ static bool make_parents(int root, const char *name)
 }
 
 /* Returns the placeholder's file mode: read-only where possible, so that a premature resume fails. */
-static mode_t mode_of(const xmlNode *image)
+static mode_t placeholder_mode(const xmlNode *image)
 {
     unsigned long version = 0;
 
@@ -207,19 +207,19 @@ static int format_file(int fd, const xmlNode *image, struct err *e)
 
 /* Creates a placeholder under a temporary name and then renames it, because VMs that share a backing file
  * arrive simultaneously. */
-static int make_file(int root, const char *name, const xmlNode *image, struct err *e)
+static int create_placeholder_file(int root, const char *name, const xmlNode *image, struct err *e)
 {
     const char *path = placeholder_attribute(image, "path");
     AUTO_CLOSE int fd = -1;
     char temporary[32];
     struct stat st;
 
-    if (fstatat(root, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && !placeholder_is(&st)) {
+    if (fstatat(root, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && !is_placeholder(&st)) {
         return err_set(e, RC_REFUSED, "'%s' exists although the volume is not mounted; move that file away",
                        path);
     }
     (void)snprintf(temporary, sizeof temporary, ".placeholder-%d", (int)getpid());
-    fd = openat(root, temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, mode_of(image));
+    fd = openat(root, temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, placeholder_mode(image));
     if (fd >= 0 && format_file(fd, image, e) != RC_OK) {
         return RC_IO;
     }
@@ -228,7 +228,7 @@ static int make_file(int root, const char *name, const xmlNode *image, struct er
                : err_set(e, RC_IO, "cannot create a placeholder at '%s': %s", path, strerror(errno));
 }
 
-static int make_image(const xmlNode *image, struct err *e)
+static int create_placeholder(const xmlNode *image, struct err *e)
 {
     const char *volume = placeholder_attribute(image, "volume"), *path = placeholder_attribute(image, "path");
     const char *name = relative_to(volume, path);
@@ -238,13 +238,13 @@ static int make_image(const xmlNode *image, struct err *e)
         return err_set(e, RC_BAD_INPUT, "'%s' is not a plain path on a volume", path);
     }
     root = placeholder_open_root(volume);
-    return root >= 0 ? make_file(root, name, image, e)
+    return root >= 0 ? create_placeholder_file(root, name, image, e)
                      : err_set(e, RC_REFUSED, "something is already mounted at '%s' (D5)", volume);
 }
 
 /* ---- the actions ---- */
 
-static xmlNode *first_entry(void)
+static xmlNode *first_placeholder_entry(void)
 {
     xmlNode *metadata = xml_child(xmlDocGetRootElement(vm.domain.tree), "metadata", true);
     xmlNode *list = xml_child(metadata, "placeholders", false);
@@ -262,9 +262,9 @@ static int make_placeholders(struct action *a)
     int rc = vm_definition(&vm.domain, &a->error);
 
     (void)umask(0);
-    for (xmlNode *n = rc == RC_OK ? first_entry() : NULL; n != NULL && rc == RC_OK;
+    for (xmlNode *n = rc == RC_OK ? first_placeholder_entry() : NULL; n != NULL && rc == RC_OK;
          n = xmlNextElementSibling(n)) {
-        rc = is_volume(n) ? check_volume(n, &a->error) : make_image(n, &a->error);
+        rc = is_volume(n) ? check_volume(n, &a->error) : create_placeholder(n, &a->error);
     }
     if (rc != RC_OK) {
         err_wrap(&a->error, "the target node cannot take the exclusive volume");
@@ -286,7 +286,8 @@ static int remove_placeholders(struct action *a)
 {
     int rc = vm_definition(&vm.domain, &a->error);
 
-    for (xmlNode *n = rc == RC_OK ? first_entry() : NULL; n != NULL; n = xmlNextElementSibling(n)) {
+    for (xmlNode *n = rc == RC_OK ? first_placeholder_entry() : NULL; n != NULL;
+         n = xmlNextElementSibling(n)) {
         if (is_volume(n) && relative_to(ocf_get("volume_dir"), placeholder_attribute(n, "path")) != NULL) {
             (void)placeholders_remove(placeholder_attribute(n, "path"));
         }

@@ -32,7 +32,7 @@
 enum { QCOW2_VERSION = 4, QCOW2_SIZE = 24, QCOW2_CRYPT = 32, QCOW2_FEATURES = 72, QCOW2_HEADER = 80 };
 #define QCOW2_DATA_FILE 4u /* a bit in the incompatible features field */
 
-static bool is_on(const struct domain_disk *k, const char *volume)
+static bool disk_is_on_volume(const struct domain_disk *k, const char *volume)
 {
     size_t n = strlen(volume);
 
@@ -60,7 +60,8 @@ static uint64_t big_endian(const uint8_t *bytes, unsigned n)
 
 /* Checks that the image can have a placeholder, and gets its virtual size. The size must be exact, because
  * an emulated IDE or SCSI disk keeps the placeholder's size. */
-static int measure(const struct domain_disk *k, struct stat *st, unsigned long long *bytes, struct err *e)
+static int inspect_image(const struct domain_disk *k, struct stat *st, unsigned long long *bytes,
+                         struct err *e)
 {
     AUTO_CLOSE int fd = open(k->source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     bool qcow2 = strcmp(format_of(k), "qcow2") == 0;
@@ -115,10 +116,10 @@ static int list_images(const struct domain *d, const char *volume, pid_t qemu, x
         unsigned long long bytes = 0;
         struct stat st = {0};
 
-        if (!is_on(k, volume)) {
+        if (!disk_is_on_volume(k, volume)) {
             continue;
         }
-        if (measure(k, &st, &bytes, e) != RC_OK) {
+        if (inspect_image(k, &st, &bytes, e) != RC_OK) {
             return RC_REFUSED;
         }
         if (qemu_has_open(qemu, &st) != 1 && qemu_find(d->uuid) == qemu) {
@@ -139,7 +140,8 @@ static bool is_disk(const struct domain *d, const char *volume, const struct sta
     for (size_t i = 0; i < d->n_disks; i++) {
         struct stat st;
 
-        if (is_on(&d->disks[i], volume) && stat(d->disks[i].source, &st) == 0 && st.st_ino == file->st_ino) {
+        if (disk_is_on_volume(&d->disks[i], volume) && stat(d->disks[i].source, &st) == 0 &&
+            st.st_ino == file->st_ino) {
             return true;
         }
     }
@@ -148,7 +150,7 @@ static bool is_disk(const struct domain *d, const char *volume, const struct sta
 
 /* Finds a file on the volume that QEMU has open and that is not a disk of d. If d is NULL, any open file
  * counts. */
-static bool finds_open_file(pid_t qemu, const char *volume, const struct domain *d, char out[PATH_MAX])
+static bool find_open_file(pid_t qemu, const char *volume, const struct domain *d, char out[PATH_MAX])
 {
     AUTO_CLOSEDIR DIR *dir = NULL;
     const struct dirent *de;
@@ -178,7 +180,7 @@ static int check_qemu(virConnectPtr conn, const struct qemu *q, const char *volu
     AUTO_DOMAIN virDomainPtr dom = NULL;
     char file[PATH_MAX];
 
-    if (!finds_open_file(q->pid, volume, NULL, file)) {
+    if (!find_open_file(q->pid, volume, NULL, file)) {
         return RC_OK;
     }
     if (virt_find(conn, q->uuid, &dom) <= 0 || vm_parse_live(dom, &d, NULL) != RC_OK ||
@@ -188,7 +190,7 @@ static int check_qemu(virConnectPtr conn, const struct qemu *q, const char *volu
                    : err_set(e, RC_BUSY, "VM '%s' uses '%.200s', and is not managed by the cluster", q->name,
                              file);
     }
-    if (finds_open_file(q->pid, volume, &d, file)) {
+    if (find_open_file(q->pid, volume, &d, file)) {
         return err_set(e, RC_REFUSED, "VM '%s' has file '%.200s' open, which is not one of its disk images",
                        q->name, file);
     }
@@ -268,22 +270,22 @@ static bool put_volume_attributes(xmlNode *n, const char *path, const char *devi
 
 static int list_volume(xmlNode *list, const char *path, const char *device, const char *agents, struct err *e)
 {
-    CLEANUP(shared_fini) struct shared s = {.n = 0};
+    CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
     xmlNode *n = xmlNewChild(list, NULL, X("volume"), NULL);
-    const struct shared_mount *own;
+    const struct mount_table_entry *own;
     struct device_facts facts;
     int rc;
 
-    if (shared_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
+    if (mount_table_init(&s, 0, ocf_get("volume_dir")) != RC_OK) {
         return err_set(e, RC_IO, "cannot read the mount table of this host");
     }
-    own = shared_at(&s, path);
+    own = mount_table_at(&s, path);
     if (own == NULL) {
         return err_set(e, RC_NOT_FOUND, "nothing is mounted at '%s'", path);
     }
-    if (shared_elsewhere(&s, own) != NULL) { /* it would keep the device busy */
+    if (mount_table_other_mount(&s, own) != NULL) { /* it would keep the device busy */
         return err_set(e, RC_BUSY, "the file system of '%s' is also mounted at '%.200s'", path,
-                       shared_elsewhere(&s, own)->point);
+                       mount_table_other_mount(&s, own)->point);
     }
     rc = placeholder_probe_device(device, &facts, e);
     if (rc != RC_OK) {
@@ -295,7 +297,7 @@ static int list_volume(xmlNode *list, const char *path, const char *device, cons
     return rc;
 }
 
-static xmlNode *add_list(const struct domain *d)
+static xmlNode *add_placeholders_element(const struct domain *d)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *metadata = xml_child(root, "metadata", true), *list;
 
@@ -312,7 +314,7 @@ static xmlNode *add_list(const struct domain *d)
  * found in the image headers. The target would find none in the placeholders, and the guest would read
  * zeros.
  */
-static int name_backing_files(virDomainPtr dom, struct domain *d, struct err *e)
+static int add_backing_chains(virDomainPtr dom, struct domain *d, struct err *e)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
     AUTO_FREE char *text = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_SECURE);
@@ -324,7 +326,7 @@ static int name_backing_files(virDomainPtr dom, struct domain *d, struct err *e)
         xmlNode *chain = k != NULL ? xml_child(live.disks[i].node, "backingStore", true) : NULL;
 
         if (chain != NULL && xml_child(k->node, "backingStore", true) != NULL) {
-            xml_drop(xml_child(k->node, "backingStore", true));
+            xml_remove_element(xml_child(k->node, "backingStore", true));
         }
         if (chain != NULL) {
             (void)xmlAddChild(k->node, xmlDocCopyNode(chain, d->tree, 1));
@@ -336,10 +338,10 @@ static int name_backing_files(virDomainPtr dom, struct domain *d, struct err *e)
     return rc;
 }
 
-static int list_all(virDomainPtr dom, const struct domain *d, struct err *e)
+static int list_placeholders(virDomainPtr dom, const struct domain *d, struct err *e)
 {
     char *volumes = strdup(ocf_get("exclusive_volumes"));
-    xmlNode *list = add_list(d);
+    xmlNode *list = add_placeholders_element(d);
     int rc = volumes != NULL && list != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 
     for (char *rest = volumes; rc == RC_OK && rest != NULL && *rest != '\0';) {
@@ -374,8 +376,8 @@ int placeholder_plan(virDomainPtr dom, char **xml, struct err *e)
     live = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_MIGRATABLE);
     rc = live != NULL ? domain_parse(live, strlen(live), "the VM's domain XML", &d, e)
                       : err_set(e, RC_FAILED, "cannot read the VM's domain XML: %s", virt_why());
-    rc = rc == RC_OK ? name_backing_files(dom, &d, e) : rc;
-    rc = rc == RC_OK ? list_all(dom, &d, e) : rc;
+    rc = rc == RC_OK ? add_backing_chains(dom, &d, e) : rc;
+    rc = rc == RC_OK ? list_placeholders(dom, &d, e) : rc;
     if (rc == RC_OK && (domain_renew(&d) != RC_OK || (*xml = strdup(d.xml)) == NULL)) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }

@@ -104,8 +104,8 @@ void precopy_end(struct precopy *p)
 /* ---- QEMU ---- */
 
 /* Runs a QMP command. Unless status is NULL, it gets the "status" member of the result. */
-static int monitor(virDomainPtr dom, const char *command, const char *arguments, char status[32],
-                   struct err *e)
+static int run_qmp_command(virDomainPtr dom, const char *command, const char *arguments, char status[32],
+                           struct err *e)
 {
     AUTO_FREE char *text = NULL;
     AUTO_JSON struct json_object *answer = NULL;
@@ -129,17 +129,17 @@ static int monitor(virDomainPtr dom, const char *command, const char *arguments,
     return RC_OK;
 }
 
-static int wait_at_switchover(virDomainPtr dom, bool wait, struct err *e)
+static int set_pause_before_switchover(virDomainPtr dom, bool wait, struct err *e)
 {
     char arguments[100];
 
     (void)snprintf(arguments, sizeof arguments,
                    "\"capabilities\":[{\"capability\":\"pause-before-switchover\",\"state\":%s}]",
                    wait ? "true" : "false");
-    return monitor(dom, "migrate-set-capabilities", arguments, NULL, e);
+    return run_qmp_command(dom, "migrate-set-capabilities", arguments, NULL, e);
 }
 
-static bool is_over(const char *status)
+static bool migration_has_ended(const char *status)
 {
     return strcmp(status, "completed") == 0 || strcmp(status, "failed") == 0 ||
            strcmp(status, "cancelled") == 0 || strcmp(status, "none") == 0;
@@ -160,12 +160,12 @@ void precopy_cancel(virDomainPtr dom)
     long until = ocf_now_ms() + CANCEL_MS;
     char status[32];
 
-    while (monitor(dom, "migrate_cancel", "", NULL, NULL) == RC_OK &&
-           monitor(dom, "query-migrate", "", status, NULL) == RC_OK && !is_over(status) &&
+    while (run_qmp_command(dom, "migrate_cancel", "", NULL, NULL) == RC_OK &&
+           run_qmp_command(dom, "query-migrate", "", status, NULL) == RC_OK && !migration_has_ended(status) &&
            ocf_now_ms() < until) {
         ocf_sleep_ms(STATUS_MS);
     }
-    (void)wait_at_switchover(dom, false, NULL);
+    (void)set_pause_before_switchover(dom, false, NULL);
 }
 
 /* ---- the stream ---- */
@@ -189,10 +189,10 @@ static int set_speed(const struct stream *t, struct err *e)
 
     (void)snprintf(arguments, sizeof arguments, "\"max-bandwidth\":%" PRIu64 ",\"downtime-limit\":%d",
                    2 * t->rate, DOWNTIME_MS);
-    return monitor(t->p->dom, "migrate-set-parameters", arguments, NULL, e);
+    return run_qmp_command(t->p->dom, "migrate-set-parameters", arguments, NULL, e);
 }
 
-static int append(struct stream *t, const uint8_t *data, size_t len, struct err *e)
+static int append_to_save_file(struct stream *t, const uint8_t *data, size_t len, struct err *e)
 {
     for (size_t done = 0; done < len;) {
         ssize_t n = write(t->file, data + done, len - done);
@@ -209,7 +209,7 @@ static int append(struct stream *t, const uint8_t *data, size_t len, struct err 
 
 /* Creates the file and writes libvirt's save header, with the XML that libvirt would save. The cookie
  * holds the guest's actual CPU features. */
-static int write_head(struct stream *t, struct err *e)
+static int write_save_header(struct stream *t, struct err *e)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(t->p->dom, VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE |
                                                              VIR_DOMAIN_XML_MIGRATABLE);
@@ -218,12 +218,13 @@ static int write_head(struct stream *t, struct err *e)
     if (xml == NULL) {
         return err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
     }
-    growing_make_head(xml, t->p->live->cpu_xml, &head);
+    growing_make_header(xml, t->p->live->cpu_xml, &head);
     t->file = open(t->p->file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (t->file < 0) {
         return err_set(e, RC_IO, "cannot create '%s': %s", t->p->file, strerror(errno));
     }
-    return head.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : append(t, head.data, head.len, e);
+    return head.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
+                       : append_to_save_file(t, head.data, head.len, e);
 }
 
 static int start_migration(struct stream *t, struct err *e)
@@ -243,9 +244,9 @@ static int start_migration(struct stream *t, struct err *e)
         rc = err_set(e, RC_IO, "cannot listen on '%s': %s", address.sun_path, strerror(errno));
     }
     (void)umask(mask);
-    rc = rc == RC_OK ? wait_at_switchover(t->p->dom, true, e) : rc;
+    rc = rc == RC_OK ? set_pause_before_switchover(t->p->dom, true, e) : rc;
     rc = rc == RC_OK ? set_speed(t, e) : rc;
-    rc = rc == RC_OK ? monitor(t->p->dom, "migrate", uri, NULL, e) : rc;
+    rc = rc == RC_OK ? run_qmp_command(t->p->dom, "migrate", uri, NULL, e) : rc;
     if (rc == RC_OK && (poll(&incoming, 1, CONNECT_MS) != 1 ||
                         (t->socket = accept4(listener, NULL, NULL, SOCK_CLOEXEC)) < 0)) {
         rc = err_set(e, RC_FAILED, "QEMU did not connect to '%s'", address.sun_path);
@@ -265,10 +266,10 @@ static int read_some(struct stream *t, struct err *e)
     }
     n = read(t->socket, t->chunk, GROWING_CHUNK);
     t->closed = n == 0 || (n < 0 && errno != EINTR);
-    return n > 0 ? append(t, t->chunk, (size_t)n, e) : RC_OK;
+    return n > 0 ? append_to_save_file(t, t->chunk, (size_t)n, e) : RC_OK;
 }
 
-static int check_time(const struct stream *t, struct err *e)
+static int check_deadline(const struct stream *t, struct err *e)
 {
     if (bounded_cancelled()) {
         return err_set(e, RC_FAILED, "the operation was cancelled");
@@ -302,12 +303,12 @@ static int check_limits(const struct stream *t, struct err *e)
         return err_set(e, RC_IO, "the volume of '%s' is full (%s free)", t->p->file,
                        size_text(available).text);
     }
-    return check_time(t, e);
+    return check_deadline(t, e);
 }
 
 /* Updates the link's rate, checks the limits and adjusts QEMU's speed. The estimate falls only gradually,
  * because the link carries no memory during a disk cycle. */
-static int adjust(struct stream *t, struct err *e)
+static int adjust_rate(struct stream *t, struct err *e)
 {
     uint64_t sent = t->p->progress->sent;
     long now = ocf_now_ms();
@@ -329,7 +330,7 @@ static int adjust(struct stream *t, struct err *e)
  * misses a pause that precedes the switchover. */
 static int read_status(const struct stream *t, char status[32], struct err *e)
 {
-    int rc = monitor(t->p->dom, "query-migrate", "", status, e);
+    int rc = run_qmp_command(t->p->dom, "query-migrate", "", status, e);
 
     return rc == RC_OK && precopy_is_suspended(t->p->dom)
                ? err_set(e, RC_REFUSED, "an operator paused the VM while its memory was being sent")
@@ -345,7 +346,7 @@ static int copy_while_running(struct stream *t, struct err *e)
     int rc = RC_OK;
 
     while (rc == RC_OK && strcmp(status, "pre-switchover") != 0) {
-        if (t->closed || is_over(status)) {
+        if (t->closed || migration_has_ended(status)) {
             return err_set(e, RC_FAILED,
                            "QEMU has stopped sending the memory; see /var/log/libvirt/qemu/%s.log",
                            t->p->live->name);
@@ -359,7 +360,7 @@ static int copy_while_running(struct stream *t, struct err *e)
             asked_ms = ocf_now_ms();
             rc = read_status(t, status, e);
         }
-        rc = rc == RC_OK && ocf_now_ms() - t->adjusted_ms >= ADJUST_MS ? adjust(t, e) : rc;
+        rc = rc == RC_OK && ocf_now_ms() - t->adjusted_ms >= ADJUST_MS ? adjust_rate(t, e) : rc;
     }
     return rc;
 }
@@ -375,19 +376,20 @@ static int copy_rest(struct stream *t, struct err *e)
     (void)virt_note_halt(t->p->dom, true); /* so that the VM is resumed if this process dies (W5) */
     t->p->progress->paused = true;
     rc = t->p->flush_disks(e);
-    rc = rc == RC_OK ? monitor(t->p->dom, "migrate-continue", "\"state\":\"pre-switchover\"", NULL, e) : rc;
+    rc = rc == RC_OK ? run_qmp_command(t->p->dom, "migrate-continue", "\"state\":\"pre-switchover\"", NULL, e)
+                     : rc;
     while (rc == RC_OK && !t->closed) {
         rc = read_some(t, e);
-        rc = rc == RC_OK ? check_time(t, e) : rc;
+        rc = rc == RC_OK ? check_deadline(t, e) : rc;
     }
-    rc = rc == RC_OK ? monitor(t->p->dom, "query-migrate", "", status, e) : rc;
+    rc = rc == RC_OK ? run_qmp_command(t->p->dom, "query-migrate", "", status, e) : rc;
     if (rc == RC_OK && strcmp(status, "completed") != 0) {
         rc = err_set(e, RC_FAILED, "QEMU did not send all of the memory (migration status '%s')", status);
     }
     if (rc == RC_OK && fsync(t->file) < 0) {
         rc = err_set(e, RC_IO, "cannot sync '%s': %s", t->p->file, strerror(errno));
     }
-    return rc == RC_OK ? check_time(t, e) : rc;
+    return rc == RC_OK ? check_deadline(t, e) : rc;
 }
 
 int precopy_run(struct precopy *p, struct err *e)
@@ -401,7 +403,8 @@ int precopy_run(struct precopy *p, struct err *e)
                        .rate = RATE_MIN,
                        .adjusted_ms = ocf_now_ms(),
                        .moved_ms = ocf_now_ms()};
-    int rc = t.sum != NULL && t.chunk != NULL ? write_head(&t, e) : err_set(e, RC_NO_MEMORY, "out of memory");
+    int rc = t.sum != NULL && t.chunk != NULL ? write_save_header(&t, e)
+                                              : err_set(e, RC_NO_MEMORY, "out of memory");
 
     rc = rc == RC_OK ? start_migration(&t, e) : rc;
     rc = rc == RC_OK ? copy_while_running(&t, e) : rc;
@@ -414,7 +417,7 @@ int precopy_run(struct precopy *p, struct err *e)
     }
     if (rc == RC_OK) {
         p->bytes = p->progress->written;
-        p->sum = growing_sum_now(t.sum);
+        p->sum = growing_sum_digest(t.sum);
     } else {
         precopy_cancel(p->dom);
     }

@@ -24,7 +24,7 @@
 extern const struct action_row action_mirror;
 
 /* Returns the path of the disk's copy, or NULL if the disk does not move. */
-static const char *destination(const struct action *a, const struct domain_disk *k)
+static const char *disk_destination(const struct action *a, const struct domain_disk *k)
 {
     for (size_t i = 0; i < a->paths.n && k->below == 0; i += 2) {
         if (strcmp(a->paths.v[i], k->source) == 0) {
@@ -63,7 +63,7 @@ static int check_vm(struct action *a)
                  vm.name, vm.name);
     }
     for (size_t i = 0; i < vm.domain.n_disks && rc == RC_OK; i++) {
-        const char *to = destination(a, &vm.domain.disks[i]);
+        const char *to = disk_destination(a, &vm.domain.disks[i]);
 
         if (to != NULL && (!volume_of(to, volume) || !volume_is_mounted(volume))) {
             rc = err_set(&a->error, RC_NOT_FOUND, "the volume for '%s' is not mounted on this host", to);
@@ -110,7 +110,7 @@ static int include_backing_files(struct action *a)
     for (size_t i = 0; written && i < a->live.n_disks; i++) {
         const struct domain_disk *k = &a->live.disks[i];
 
-        to = k->below == 0 ? destination(a, k) : to;
+        to = k->below == 0 ? disk_destination(a, k) : to;
         written = to == NULL || dprintf(fd, "%s\n%s\n", k->source, to) > 0;
     }
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
@@ -165,7 +165,7 @@ static int relocate_stopped(struct action *a)
     return rc;
 }
 
-static int relocate(struct action *a)
+static int run_relocate(struct action *a)
 {
     int rc;
 
@@ -180,7 +180,7 @@ static int relocate(struct action *a)
     return virDomainIsActive(a->dom) == 0 ? relocate_stopped(a) : relocate_active(a, copy_disks);
 }
 
-static int prepare(struct action *a)
+static int prepare_relocate(struct action *a)
 {
     return action_mirror.prepare(a);
 }
@@ -193,6 +193,6 @@ const struct action_row action_relocate = {
         "listed in `paths`. A running VM keeps running. The original files are kept.",
     .needs = NEEDS_DEFINITION | NEEDS_PATH_PAIRS | NEEDS_LAUNCHER | NEEDS_LOCK | NEEDS_LIBVIRT,
     .hangs = "libvirtd or a volume of the VM",
-    .prepare = prepare,
-    .run = relocate,
+    .prepare = prepare_relocate,
+    .run = run_relocate,
 };

@@ -39,7 +39,7 @@
 #include "move/growing.h"
 #include "move/save_files.h"
 
-#define LOOK_MS   10
+#define POLL_MS   10
 #define WAIT_MS   100
 #define SILENT_MS 30000 /* the source's sync may take long */
 #define READ_MS   2000  /* wait for announced data to become readable */
@@ -52,7 +52,7 @@ static struct save_files f;
 static int prepare_files(struct action *a)
 {
     (void)a;
-    return save_files_find(&f);
+    return save_files_init(&f);
 }
 
 /* ---- receiving a live save ---- */
@@ -83,12 +83,12 @@ static struct {
 
 /* ---- the file that records which saved state the paused QEMU has loaded ---- */
 
-static void note_path(char path[PATH_MAX])
+static void receipt_path(char path[PATH_MAX])
 {
     (void)snprintf(path, PATH_MAX, "%s/%s.received", ocf_get("lock_dir"), vm.uuid);
 }
 
-static void note_text(const struct state *st, int pid, char out[512])
+static void format_receipt(const struct state *st, int pid, char out[512])
 {
     char sum[33];
 
@@ -98,15 +98,15 @@ static void note_text(const struct state *st, int pid, char out[512])
 
 /* Returns true if this host's QEMU process for the VM has loaded all of this state. Otherwise prints why
  * `receive` failed, if that is known. The caller must check that the VM is paused. */
-static bool receive_took(const struct state *st)
+static bool qemu_has_loaded_state(const struct state *st)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[PATH_MAX], text[512];
     int pid = qemu_find(vm.uuid);
     bool is;
 
-    note_path(path);
-    note_text(st, pid, text);
+    receipt_path(path);
+    format_receipt(st, pid, text);
     is = files_read(path, sizeof text, &b, NULL) == RC_OK && b.len == strlen(text) &&
          memcmp(b.data, text, b.len) == 0 && pid > 0;
     if (!is && b.len > 0 && b.len < sizeof text &&
@@ -150,7 +150,7 @@ static int open_pipe(struct err *e)
     return RC_OK;
 }
 
-static int stopped(struct err *e)
+static int check_aborted(struct err *e)
 {
     return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled")
            : r.restored < 0    ? err_set(e, RC_FAILED, "%s", r.why)
@@ -158,13 +158,13 @@ static int stopped(struct err *e)
                                : RC_OK;
 }
 
-static int stalled(long read_at, struct err *e)
+static int check_stalled(long read_at, struct err *e)
 {
     return ocf_now_ms() - read_at > STALL_MS
                ? err_set(e, RC_TIMED_OUT,
                          "the restore stalled: libvirt has not read any of the VM's saved memory for %s",
                          duration_text(STALL_MS).text)
-               : stopped(e);
+               : check_aborted(e);
 }
 
 static int write_pipe(const uint8_t *data, size_t len, struct err *e)
@@ -179,7 +179,7 @@ static int write_pipe(const uint8_t *data, size_t len, struct err *e)
         data += n > 0 ? n : 0;
         len -= n > 0 ? (size_t)n : 0;
         read_at = n > 0 ? ocf_now_ms() : read_at;
-        rc = stalled(read_at, e);
+        rc = check_stalled(read_at, e);
     }
     return rc;
 }
@@ -190,7 +190,7 @@ static bool was_opened(int watch)
     struct pollfd p = {watch, POLLIN, 0};
     char events[sizeof(struct inotify_event) + NAME_MAX + 1];
 
-    return poll(&p, 1, LOOK_MS) > 0 && read(watch, events, sizeof events) > 0;
+    return poll(&p, 1, POLL_MS) > 0 && read(watch, events, sizeof events) > 0;
 }
 
 /*
@@ -223,12 +223,12 @@ static int begin_restore(struct err *e)
         if (virt_find(own, vm.uuid, &dom) > 0) {
             break;
         }
-        rc = opened ? write_pipe(r.head.data, r.head.len, e) : stalled(began, e);
+        rc = opened ? write_pipe(r.head.data, r.head.len, e) : check_stalled(began, e);
     }
     return rc;
 }
 
-static int feed(const uint8_t *data, size_t len, struct err *e)
+static int feed_libvirt(const uint8_t *data, size_t len, struct err *e)
 {
     size_t n = MIN(len, r.head_size - r.head.len);
     int rc = RC_OK;
@@ -251,7 +251,7 @@ static int await_empty_pipe(struct err *e)
 
     while (rc == RC_OK && r.restored == 0 && ioctl(r.out, FIONREAD, &unread) == 0 && unread > 0) {
         ocf_sleep_ms(1); /* short, because the guest is paused */
-        rc = stalled(began, e);
+        rc = check_stalled(began, e);
     }
     return rc;
 }
@@ -271,7 +271,7 @@ static int open_data(struct err *e)
 
 /* Reads the next chunk, at most up to offset `upto`, and adds it to the checksum. Returns its length, or a
  * negative error code. */
-static ssize_t take(uint64_t upto, struct err *e)
+static ssize_t read_next_chunk(uint64_t upto, struct err *e)
 {
     uint64_t left = upto - r.at;
     size_t want = left < GROWING_CHUNK ? (size_t)left : GROWING_CHUNK;
@@ -286,10 +286,10 @@ static ssize_t take(uint64_t upto, struct err *e)
                                  : "this node can read only part of the data that the source node wrote to "
                                    "the memory file");
         }
-        ocf_sleep_ms(LOOK_MS);
+        ocf_sleep_ms(POLL_MS);
     }
-    r.head_size = r.at == 0 ? growing_head_size(r.chunk, want) : r.head_size;
-    if (r.at == 0 && (!growing_finish_head(r.chunk, want) || r.head_size == 0)) {
+    r.head_size = r.at == 0 ? growing_header_size(r.chunk, want) : r.head_size;
+    if (r.at == 0 && (!growing_mark_header_complete(r.chunk, want) || r.head_size == 0)) {
         return err_set(e, RC_CORRUPT, "the saved memory does not start with a libvirt save header");
     }
     growing_sum_add(r.sum, r.chunk, want);
@@ -297,9 +297,9 @@ static ssize_t take(uint64_t upto, struct err *e)
     return (ssize_t)want;
 }
 
-static int compare(const struct growing *g, struct err *e)
+static int verify_checksum(const struct growing *g, struct err *e)
 {
-    return hash_eq(growing_sum_now(r.sum), g->sum)
+    return hash_eq(growing_sum_digest(r.sum), g->sum)
                ? RC_OK
                : err_set(e, RC_CORRUPT,
                          "checksum mismatch: the saved VM state that this node read differs from what the "
@@ -308,28 +308,28 @@ static int compare(const struct growing *g, struct err *e)
 
 /* Reads the file as far as g announces, and passes the data to libvirt. Holds back the last chunk of a
  * complete file in r.chunk, and stores its length in *last. */
-static int follow(const struct growing *g, ssize_t *last, struct err *e)
+static int read_announced_data(const struct growing *g, ssize_t *last, struct err *e)
 {
     int rc = r.at < g->bytes ? open_data(e) : RC_OK;
 
     *last = 0;
     while (rc == RC_OK && r.at < g->bytes) {
-        ssize_t n = take(g->bytes, e);
+        ssize_t n = read_next_chunk(g->bytes, e);
 
         if (n < 0) {
             rc = (int)n;
         } else if (g->is == GROWING_WHOLE && r.at == g->bytes) {
             *last = n;
         } else {
-            rc = feed(r.chunk, (size_t)n, e);
+            rc = feed_libvirt(r.chunk, (size_t)n, e);
         }
     }
-    return rc == RC_OK && g->bytes > 0 ? compare(g, e) : rc;
+    return rc == RC_OK && g->bytes > 0 ? verify_checksum(g, e) : rc;
 }
 
 /* Checks that the metadata matches the received state and that the disks are unchanged (S7). Then sends
  * the last chunk to QEMU, and waits for the restore to finish. */
-static int finish(const struct growing *g, ssize_t last, struct state *st, struct err *e)
+static int finish_receive(const struct growing *g, ssize_t last, struct state *st, struct err *e)
 {
     int rc = state_read(f.meta, st, e);
 
@@ -339,15 +339,15 @@ static int finish(const struct growing *g, ssize_t last, struct state *st, struc
         rc = err_set(e, RC_CORRUPT, "the VM's saved memory does not match its metadata file '%s'", f.meta);
     }
     rc = rc == RC_OK ? state_check_disks(st, e) : rc;
-    rc = rc == RC_OK ? feed(r.chunk, (size_t)last, e) : rc;
+    rc = rc == RC_OK ? feed_libvirt(r.chunk, (size_t)last, e) : rc;
     rc = rc == RC_OK ? await_empty_pipe(e) : rc;
     (void)close(r.out);
     r.out = -1;
     while (rc == RC_OK && r.restored == 0) {
         ocf_sleep_ms(1);
-        rc = stopped(e);
+        rc = check_aborted(e);
     }
-    return rc == RC_OK ? stopped(e) : rc;
+    return rc == RC_OK ? check_aborted(e) : rc;
 }
 
 /* ---- the action `receive` ---- */
@@ -361,7 +361,7 @@ static void reply_if_loading(void)
     }
 }
 
-static int receive(struct state *st, struct err *e)
+static int receive_memory(struct state *st, struct err *e)
 {
     long heard = ocf_now_ms();
     uint64_t beat = 0;
@@ -370,7 +370,7 @@ static int receive(struct state *st, struct err *e)
     int rc = open_pipe(e);
 
     while (rc == RC_OK) {
-        int known = growing_ask(f.told, &g, e);
+        int known = growing_read_progress(f.told, &g, e);
         uint64_t before = r.at;
 
         if (known == RC_OK && strcmp(g.tag, f.tag) == 0) {
@@ -380,9 +380,9 @@ static int receive(struct state *st, struct err *e)
                      ? err_set(
                            e, RC_REFUSED,
                            "the source node aborted the live save (saving the VM's memory while the VM runs)")
-                     : follow(&g, &last, e);
+                     : read_announced_data(&g, &last, e);
             if (rc == RC_OK && g.is == GROWING_WHOLE) {
-                return finish(&g, last, st, e);
+                return finish_receive(&g, last, st, e);
             }
         }
         if (rc == RC_OK) {
@@ -392,8 +392,8 @@ static int receive(struct state *st, struct err *e)
             rc = ocf_now_ms() - heard > SILENT_MS
                      ? err_set(e, RC_UNREACHABLE,
                                "the source node stopped reporting its progress in saving the VM's memory")
-                     : stopped(e);
-            ocf_sleep_ms(LOOK_MS);
+                     : check_aborted(e);
+            ocf_sleep_ms(POLL_MS);
         }
     }
     return rc;
@@ -401,7 +401,7 @@ static int receive(struct state *st, struct err *e)
 
 /* Discards a partly received VM. libvirt fails the restore when the pipe ends early, but it may not have
  * opened the pipe yet, so the end of file is signalled repeatedly. */
-static void undo(void)
+static void discard_received_vm(void)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
 
@@ -414,7 +414,7 @@ static void undo(void)
         if (again >= 0) {
             (void)close(again);
         }
-        ocf_sleep_ms(LOOK_MS);
+        ocf_sleep_ms(POLL_MS);
     }
     if (r.restored > 0 && virt_find(r.conn, vm.uuid, &dom) > 0) {
         (void)virDomainDestroy(dom);
@@ -423,20 +423,20 @@ static void undo(void)
 
 /* Records which state was received or, if `why` is set, the failure. Only `restore` can report that
  * failure to the operator. */
-static int leave_note(const struct state *st, const char *why, struct err *e)
+static int write_receipt(const struct state *st, const char *why, struct err *e)
 {
     char path[PATH_MAX], text[512];
 
-    note_path(path);
+    receipt_path(path);
     if (why != NULL) {
         (void)snprintf(text, sizeof text, FAILED "%.400s", why);
     } else {
-        note_text(st, qemu_find(vm.uuid), text);
+        format_receipt(st, qemu_find(vm.uuid), text);
     }
     return files_replace(path, text, strlen(text), 0600, e);
 }
 
-static int nothing_here(void)
+static int check_vm_absent(void)
 {
     virDomainPtr dom;
     int found = vm_find_before_launch(r.conn, &dom);
@@ -459,16 +459,16 @@ static int run_receive(struct action *a)
     int rc;
 
     r.conn = a->conn;
-    rc = nothing_here();
+    rc = check_vm_absent();
     r.sum = growing_sum_new();
     r.chunk = aligned_alloc(GROWING_BLOCK, GROWING_CHUNK);
     if (rc == OCF_SUCCESS && (r.sum == NULL || r.chunk == NULL)) {
         rc = ocf_fail(OCF_ERR_GENERIC, "out of memory");
     }
     if (rc == OCF_SUCCESS && (cpu_check_reported(a->conn, ocf_get("cpu_features"), &e) != RC_OK ||
-                              receive(&st, &e) != RC_OK || leave_note(&st, NULL, &e) != RC_OK)) {
-        undo();
-        (void)leave_note(&st, e.msg, NULL);
+                              receive_memory(&st, &e) != RC_OK || write_receipt(&st, NULL, &e) != RC_OK)) {
+        discard_received_vm();
+        (void)write_receipt(&st, e.msg, NULL);
         growing_reply(f.told, f.tag, GROWING_GIVEN_UP);
         rc = ocf_fail(OCF_ERR_GENERIC,
                       "cannot pre-copy the memory of running VM '%s' from the source node to this node: %s",
@@ -505,7 +505,7 @@ const struct action_row action_receive = {
 
 /* ---- the action `restore` ---- */
 
-static int refuse(const char *what)
+static int refuse_restore(const char *what)
 {
     return ocf_fail(OCF_ERR_GENERIC,
                     "cannot restore VM '%s' from saved state '%s': %s; nothing was started; cold boot the VM "
@@ -528,7 +528,7 @@ static int check_owner(const struct state *st, struct err *e)
 }
 
 /* Checks that the disks are unchanged and that the state file is intact. The cheaper check comes first. */
-static int check(const struct state *st, struct err *e)
+static int check_state_intact(const struct state *st, struct err *e)
 {
     struct hash sum;
     uint64_t bytes;
@@ -559,7 +559,7 @@ static bool has_received(virDomainPtr dom, const struct state *st, int *found)
     if (!ocf_bool("warm") || state == VIRT_RUNNING) {
         return false;
     }
-    if (st != NULL && state == VIRT_PAUSED && receive_took(st)) {
+    if (st != NULL && state == VIRT_PAUSED && qemu_has_loaded_state(st)) {
         return true;
     }
     if (virDomainDestroy(dom) == 0 && qemu_wait_end(vm.uuid, ocf_left_ms() / 2) == 0) {
@@ -568,7 +568,7 @@ static bool has_received(virDomainPtr dom, const struct state *st, int *found)
     return false;
 }
 
-static int absent(virConnectPtr conn, const struct state *st, bool *received)
+static int check_absent_or_received(virConnectPtr conn, const struct state *st, bool *received)
 {
     virDomainPtr dom;
     int found = vm_find_before_launch(conn, &dom);
@@ -577,7 +577,7 @@ static int absent(virConnectPtr conn, const struct state *st, bool *received)
         *received = has_received(dom, st, &found);
         (void)virDomainFree(dom);
     } else if (found == 0 && ocf_bool("warm") && st != NULL) {
-        (void)receive_took(st); /* prints why `receive` failed */
+        (void)qemu_has_loaded_state(st); /* prints why `receive` failed */
     }
     if (found < 0) {
         return vm_fail("query libvirt for");
@@ -585,7 +585,7 @@ static int absent(virConnectPtr conn, const struct state *st, bool *received)
     if (*received) {
         return OCF_SUCCESS;
     }
-    tpm_end(vm.uuid); /* left over from an aborted start */
+    tpm_stop_if_unused(vm.uuid); /* left over from an aborted start */
     if (found > 0 || qemu_find(vm.uuid) != 0) {
         return ocf_fail(OCF_ERR_GENERIC,
                         "cannot restore VM '%s': it already exists on this host; stop it first", vm.name);
@@ -595,7 +595,7 @@ static int absent(virConnectPtr conn, const struct state *st, bool *received)
 
 /* Fails if another QEMU has one of the disks open for writing. QEMU itself would allow a second restore of
  * a VM that is restored and paused elsewhere (S8). */
-static int nobody_writes(const struct state *st)
+static int check_no_other_writer(const struct state *st)
 {
     for (size_t i = 0; i < st->n_disks; i++) {
         if (imagelock_is_written(st->disks[i].path) == 1) {
@@ -627,7 +627,7 @@ static void lock_images(virConnectPtr conn, const struct state *st)
 
 /* Copies the saved state's <cpu> element into the VM's definition. A state from another site names that
  * site's files, so the local definition is used (H1). But libvirt requires exactly the saved <cpu>. */
-static int begin_with_cpu(const char *saved)
+static int copy_saved_cpu(const char *saved)
 {
     xmlNode *root = xmlDocGetRootElement(vm.domain.tree), *old = xml_child(root, "cpu", true), *cpu;
     CLEANUP(domain_fini) struct domain was = {.tree = NULL};
@@ -636,7 +636,7 @@ static int begin_with_cpu(const char *saved)
 
     cpu = rc == RC_OK ? xml_child(xmlDocGetRootElement(was.tree), "cpu", true) : NULL;
     if (rc == RC_OK && old != NULL) {
-        xml_drop(old);
+        xml_remove_element(old);
     }
     if (cpu != NULL && xmlAddChild(root, xmlDocCopyNode(cpu, vm.domain.tree, 1)) == NULL) {
         rc = err_set(&e, RC_NO_MEMORY, "out of memory");
@@ -647,7 +647,7 @@ static int begin_with_cpu(const char *saved)
 
 /* Builds the domain XML for the restore if the disks have moved since the save. The caller frees *xml,
  * which is NULL if the saved XML needs no change. */
-static int renamed(virConnectPtr conn, const struct state *st, char **xml)
+static int build_restore_xml(virConnectPtr conn, const struct state *st, char **xml)
 {
     struct err e = ERR_INIT;
     AUTO_FREE char *saved = NULL;
@@ -661,7 +661,7 @@ static int renamed(virConnectPtr conn, const struct state *st, char **xml)
         return vm_fail("read the domain XML in the saved state of");
     }
     if (st->moved_ms != 0) {
-        int rc = begin_with_cpu(saved);
+        int rc = copy_saved_cpu(saved);
 
         *xml = rc == OCF_SUCCESS ? strdup(vm.domain.xml) : NULL;
         return rc;
@@ -674,7 +674,7 @@ static int renamed(virConnectPtr conn, const struct state *st, char **xml)
 static int restore_file(virConnectPtr conn, const struct state *st)
 {
     char *xml;
-    int rc = renamed(conn, st, &xml);
+    int rc = build_restore_xml(conn, st, &xml);
 
     rc = rc == OCF_SUCCESS ? firmware_restore_xml(conn, f.file, &xml) : rc;
     if (rc == OCF_SUCCESS && virDomainRestoreFlags(conn, f.file, xml, VIR_DOMAIN_SAVE_PAUSED) < 0) {
@@ -684,7 +684,7 @@ static int restore_file(virConnectPtr conn, const struct state *st)
     return rc;
 }
 
-static int restore_in(virConnectPtr conn, const struct state *st, long checksum_ms)
+static int lock_and_restore(virConnectPtr conn, const struct state *st, long checksum_ms)
 {
     long began = ocf_now_ms();
     enum virt_state state = VIRT_UNKNOWN;
@@ -693,8 +693,8 @@ static int restore_in(virConnectPtr conn, const struct state *st, long checksum_
 
     rc = rc == OCF_SUCCESS ? restore_file(conn, st) : rc;
     if (rc != OCF_SUCCESS) {
-        tpm_end(vm.uuid);
-        disk_keeper_end(vm.uuid);
+        tpm_stop_if_unused(vm.uuid);
+        disk_keeper_stop(vm.uuid);
         return rc;
     }
     if (virt_find(conn, vm.uuid, &dom) > 0) {
@@ -717,32 +717,33 @@ static int restore_in(virConnectPtr conn, const struct state *st, long checksum_
 }
 
 /* Prepares the local definition as for a normal start, for a saved state that came from another site (H1). */
-static int begin_here(void)
+static int prepare_local_definition(void)
 {
     int rc = vm_check_needs();
 
-    if (rc == OCF_SUCCESS && chain_name(&vm.domain) != RC_OK) {
+    if (rc == OCF_SUCCESS && domain_add_backing_chains(&vm.domain) != RC_OK) {
         rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name);
     }
-    return rc == OCF_SUCCESS ? firmware_begin(&vm.domain) : rc;
+    return rc == OCF_SUCCESS ? firmware_prepare_start(&vm.domain) : rc;
 }
 
-static int bring_firmware(const struct state *st)
+static int prepare_firmware(const struct state *st)
 {
     struct err e = ERR_INIT;
 
     if (!*ocf_get("config")) {
-        return st->moved_ms != 0 ? refuse("the saved state comes from another site, so parameter 'config' "
-                                          "(the domain XML) is required")
-                                 : OCF_SUCCESS;
+        return st->moved_ms != 0
+                   ? refuse_restore("the saved state comes from another site, so parameter 'config' "
+                                    "(the domain XML) is required")
+                   : OCF_SUCCESS;
     }
     if (vm_definition(&vm.domain, &e) != RC_OK) {
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
-    return st->moved_ms != 0 ? begin_here() : firmware_restore(&vm.domain);
+    return st->moved_ms != 0 ? prepare_local_definition() : firmware_prepare_restore(&vm.domain);
 }
 
-static int restore(struct action *a)
+static int run_restore(struct action *a)
 {
     struct err e = ERR_INIT;
     long began = ocf_now_ms();
@@ -753,7 +754,7 @@ static int restore(struct action *a)
     if (known == RC_OK) {
         known = check_owner(&st, &e);
     }
-    rc = absent(a->conn, known == RC_OK ? &st : NULL, &received);
+    rc = check_absent_or_received(a->conn, known == RC_OK ? &st : NULL, &received);
     if (received) {
         lock_images(a->conn, &st);
         ocf_say("state: %s", virt_state_word(VIRT_PAUSED));
@@ -763,21 +764,21 @@ static int restore(struct action *a)
     if (rc == OCF_SUCCESS) {
         rc = vm_refuse_other_starters(a->conn);
     }
-    if (rc == OCF_SUCCESS && (known != RC_OK || check(&st, &e) != RC_OK)) {
-        rc = refuse(e.msg);
+    if (rc == OCF_SUCCESS && (known != RC_OK || check_state_intact(&st, &e) != RC_OK)) {
+        rc = refuse_restore(e.msg);
     }
     if (rc == OCF_SUCCESS && cpu_check_reported(a->conn, ocf_get("cpu_features"), &e) != RC_OK) {
         rc = ocf_fail(OCF_ERR_GENERIC, "cannot restore VM '%s': %s; the saved state is unchanged", vm.name,
                       e.msg);
     }
     if (rc == OCF_SUCCESS) {
-        rc = nobody_writes(&st);
+        rc = check_no_other_writer(&st);
     }
     if (rc == OCF_SUCCESS) {
-        rc = bring_firmware(&st);
+        rc = prepare_firmware(&st);
     }
     if (rc == OCF_SUCCESS) {
-        rc = restore_in(a->conn, &st, ocf_now_ms() - began);
+        rc = lock_and_restore(a->conn, &st, ocf_now_ms() - began);
     }
     if (rc == OCF_SUCCESS) {
         lock_images(a->conn, &st);
@@ -794,5 +795,5 @@ const struct action_row action_restore = {
     .params = {"state_file", "tag"},
     .prepare = prepare_files,
     .unmet = action_unmet_launch,
-    .run = restore,
+    .run = run_restore,
 };

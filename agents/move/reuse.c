@@ -22,7 +22,7 @@ static struct offer {
 } offers[OFFERS_MAX];
 static size_t n_offers;
 
-static struct offer *find(const char *from)
+static struct offer *find_offer(const char *from)
 {
     for (size_t i = 0; i < n_offers; i++) {
         if (strcmp(offers[i].from, from) == 0) {
@@ -34,7 +34,7 @@ static struct offer *find(const char *from)
 
 /* Reports why a kept file is not reused. Only the first reason is reported, because it may cause the
  * others. */
-static void decline(const struct origin *kept, const char *obstacle, const char *detail)
+static void report_not_reused(const struct origin *kept, const char *obstacle, const char *detail)
 {
     static bool reported;
 
@@ -47,21 +47,21 @@ static void decline(const struct origin *kept, const char *obstacle, const char 
 
 /* Returns true if the cluster lists the kept file as in use, or if that list is unavailable. File locks
  * would not reveal a stopped VM. */
-static bool is_named(const struct origin *kept)
+static bool kept_file_has_user(const struct origin *kept)
 {
     CLEANUP(buf_fini) struct buf list = BUF_INIT;
     struct err e = ERR_INIT;
     char *rest, *user;
 
     if (*ocf_get("disk_users") == '\0' || files_read(ocf_get("disk_users"), USERS_MAX, &list, &e) != RC_OK) {
-        decline(kept, "may be in use by another VM", "");
+        report_not_reused(kept, "may be in use by another VM", "");
         return true;
     }
     for (rest = (char *)list.data; (user = strsep(&rest, "\n")) != NULL;) {
         const char *path = strsep(&user, "\t");
 
         if (user != NULL && files_same(path, kept->path)) {
-            decline(kept, "is in use by ", user);
+            report_not_reused(kept, "is in use by ", user);
             return true;
         }
     }
@@ -80,10 +80,10 @@ bool reuse_offer(const char *from, const char *to)
         kept.obstacle = "is open in another process";
     }
     if (kept.obstacle != NULL) {
-        decline(&kept, kept.obstacle, "");
+        report_not_reused(&kept, kept.obstacle, "");
         return false;
     }
-    if (is_named(&kept)) {
+    if (kept_file_has_user(&kept)) {
         return false;
     }
     offers[n_offers++] = (struct offer){from, kept};
@@ -92,10 +92,10 @@ bool reuse_offer(const char *from, const char *to)
 
 void reuse_withdraw(const char *from, const char *reason)
 {
-    struct offer *o = find(from);
+    struct offer *o = find_offer(from);
 
     if (o != NULL) {
-        decline(&o->kept, "cannot be updated: ", reason);
+        report_not_reused(&o->kept, "cannot be updated: ", reason);
         *o = offers[--n_offers];
     }
 }
@@ -110,12 +110,12 @@ void reuse_confirm(void)
         bases[i] = (struct base_image){.dev = offers[i].kept.st.st_dev, .ino = offers[i].kept.st.st_ino};
     }
     if (n_offers > 0 && image_scan_volumes(bases, n_offers, ocf_get("volume_dir"), &e) != RC_OK) {
-        decline(&offers[0].kept, "may be the backing file of another image: ", e.msg);
+        report_not_reused(&offers[0].kept, "may be the backing file of another image: ", e.msg);
         n_offers = 0;
     }
     for (size_t i = 0; i < n_offers; i++) {
         if (bases[i].above[0] != '\0') {
-            decline(&offers[i].kept, "is the backing file of ", bases[i].above);
+            report_not_reused(&offers[i].kept, "is the backing file of ", bases[i].above);
             n_offers = 0;
         }
     }
@@ -123,14 +123,14 @@ void reuse_confirm(void)
 
 uint64_t reuse_bytes(const char *from)
 {
-    const struct offer *o = find(from);
+    const struct offer *o = find_offer(from);
 
     return o != NULL ? copy_data_size(&o->kept.st) : 0;
 }
 
 /* Locks the kept file and renames it to `to`. Returns its descriptor, or -1. The file is checked again,
  * because an earlier copy may have taken hours. */
-static int take(const struct offer *o, const char *to)
+static int claim_kept_file(const struct offer *o, const char *to)
 {
     const char *path = o->kept.path;
     int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
@@ -142,11 +142,11 @@ static int take(const struct offer *o, const char *to)
         origin_format(path, &st, now);
     }
     if (strcmp(before, now) == 0 && access(to, F_OK) < 0 && rename(path, to) == 0) {
-        reuse_forget(path);
-        reuse_forget(o->from);
+        reuse_delete_record(path);
+        reuse_delete_record(o->from);
         return fd;
     }
-    decline(&o->kept, "is in use, or cannot be renamed", "");
+    report_not_reused(&o->kept, "is in use, or cannot be renamed", "");
     n_offers = 0; /* the other kept files may be its backing files */
     if (fd >= 0) {
         (void)close(fd);
@@ -156,8 +156,8 @@ static int take(const struct offer *o, const char *to)
 
 int reuse_create(const char *from, const char *to, bool *reused, struct err *e)
 {
-    const struct offer *o = find(from);
-    int fd = o != NULL ? take(o, to) : -1;
+    const struct offer *o = find_offer(from);
+    int fd = o != NULL ? claim_kept_file(o, to) : -1;
 
     *reused = fd >= 0;
     fd = *reused ? fd : open(to, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -169,7 +169,7 @@ static bool record_path(const char *image, char out[PATH_MAX])
     return snprintf(out, PATH_MAX, "%s" ORIGIN_SUFFIX, image) < PATH_MAX;
 }
 
-void reuse_remember(const char *from, const char *to)
+void reuse_record_kept_file(const char *from, const char *to)
 {
     AUTO_CLOSE int fd = ocf_bool("keep") ? open(from, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
     char path[PATH_MAX], record[ORIGIN_SIZE];
@@ -184,7 +184,7 @@ void reuse_remember(const char *from, const char *to)
     }
 }
 
-void reuse_forget(const char *image)
+void reuse_delete_record(const char *image)
 {
     char path[PATH_MAX];
 

@@ -27,8 +27,8 @@ uint64_t reuse_bytes(const char *from);
 int reuse_create(const char *from, const char *to, bool *reused, struct err *e);
 /* If the parameter `keep` is set, records `from` as the kept file of `to`. Nothing may write to `from` any
  * more. */
-void reuse_remember(const char *from, const char *to);
+void reuse_record_kept_file(const char *from, const char *to);
 /* Deletes the record of the image's kept file. */
-void reuse_forget(const char *image);
+void reuse_delete_record(const char *image);
 
 #endif

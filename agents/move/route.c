@@ -24,7 +24,7 @@
 /* ---- libvirt: TLS to an IP address, so that no name has to resolve, or SSH ---- */
 
 /* Adds a TLS route for each IP address in the comma-separated list. Returns their number. */
-static unsigned list_tls(const char *addresses, struct route *routes, unsigned max)
+static unsigned list_tls_routes(const char *addresses, struct route *routes, unsigned max)
 {
     unsigned n = 0;
 
@@ -52,7 +52,7 @@ static unsigned list_tls(const char *addresses, struct route *routes, unsigned m
 
 /* Replaces a vague TLS error with its likely cause. libvirt only logs what is wrong with a certificate,
  * and then closes the connection. */
-static const char *plain(const char *why)
+static const char *explain_tls_error(const char *why)
 {
     return strstr(why, "verify peer's certificate") != NULL || strstr(why, "TLS confirmation") != NULL
                ? "a host's TLS certificate is expired, revoked or not from this cluster (clusterctl validate)"
@@ -70,7 +70,7 @@ static unsigned list_routes(enum channel channel, const char *addresses, const c
                        err) != RC_OK) {
         return 0;
     }
-    n = tls ? list_tls(addresses, routes, ROUTES_MAX - 1) : 0;
+    n = tls ? list_tls_routes(addresses, routes, ROUTES_MAX - 1) : 0;
     if (other) {
         routes[n] = (struct route){.data_uri = "", .tls = false};
         (void)snprintf(routes[n++].uri, sizeof routes->uri, "%s", uri);
@@ -84,8 +84,8 @@ static unsigned list_routes(enum channel channel, const char *addresses, const c
     return n;
 }
 
-int reach(enum channel channel, const char *addresses, const char *uri, long ms, struct route *route,
-          enum virt_state *state, struct err *err)
+int route_find(enum channel channel, const char *addresses, const char *uri, long ms, struct route *route,
+               enum virt_state *state, struct err *err)
 {
     struct route routes[ROUTES_MAX];
     unsigned n = list_routes(channel, addresses, uri, routes, err);
@@ -102,11 +102,11 @@ int reach(enum channel channel, const char *addresses, const char *uri, long ms,
 
         *route = routes[i];
         if (vm_ask(route->uri, share < ROUTE_MS ? share : ROUTE_MS, state, &e) == RC_OK) {
-            channel_set(channel, route);
+            channel_apply_to_route(channel, route);
             return RC_OK;
         }
         len += (size_t)snprintf(why + len, sizeof why - len, "%s'%s' (%s)", i > 0 ? " or at " : "",
-                                route->uri, plain(e.msg));
+                                route->uri, explain_tls_error(e.msg));
         len = len < sizeof why ? len : sizeof why - 1;
     }
     if (channel == CHANNEL_TLS) {
@@ -126,15 +126,15 @@ static int print_route(struct action *a)
     struct route route;
 
     (void)snprintf(vm.uuid, sizeof vm.uuid, "00000000-0000-0000-0000-000000000000"); /* matches no VM */
-    if (reach(CHANNEL_AUTO, ocf_get("node_addresses"), ocf_get("hypervisor"), ocf_left_ms(), &route, &state,
-              &a->error) != RC_OK) {
+    if (route_find(CHANNEL_AUTO, ocf_get("node_addresses"), ocf_get("hypervisor"), ocf_left_ms(), &route,
+                   &state, &a->error) != RC_OK) {
         return RC_UNREACHABLE;
     }
     ocf_say("%s", route.uri);
     return OCF_SUCCESS;
 }
 
-/* This action needs no child process, because reach() sets its own timeouts. */
+/* This action needs no child process, because route_find() sets its own timeouts. */
 const struct action_row action_reach = {
     .name = "reach",
     .timeout_s = 30,
@@ -146,7 +146,7 @@ const struct action_row action_reach = {
 /* ---- migration networks ---- */
 
 /* Parses one network, "NAME=ADDRESS/MIB". */
-static bool read_one(const char *text, size_t len, struct lane *out)
+static bool parse_network(const char *text, size_t len, struct lane *out)
 {
     char word[160], *address, *mib;
 
@@ -163,13 +163,13 @@ static bool read_one(const char *text, size_t len, struct lane *out)
     return out->name[0] != '\0' && out->address[0] != '\0';
 }
 
-void lanes_read(struct lanes *l, const char *text)
+void lanes_parse(struct lanes *l, const char *text)
 {
     memset(l, 0, sizeof *l);
     for (text += strspn(text, " "); *text != '\0' && l->n < LANES_MAX - 1; text += strspn(text, " ")) {
         size_t len = strcspn(text, " ");
 
-        l->n += read_one(text, len, &l->lane[l->n]);
+        l->n += parse_network(text, len, &l->lane[l->n]);
         text += len;
     }
     l->lane[l->n++] = (struct lane){.mib = (unsigned long)ocf_int("migrate_bandwidth")};
@@ -179,7 +179,7 @@ void lanes_read(struct lanes *l, const char *text)
 /* ---- probing the networks ---- */
 
 /* Starts a non-blocking connection to the node on this network. Returns the socket, or -1. */
-static int call(const struct lane *lane)
+static int start_probe(const struct lane *lane)
 {
     bool six = strchr(lane->address, ':') != NULL;
     struct sockaddr_in6 in6 = {.sin6_family = AF_INET6, .sin6_port = htons(ANY_PORT)};
@@ -206,7 +206,7 @@ static bool has_answered(int fd)
 }
 
 /* Waits until the preferred network answers, all probes finish, or ANSWER_MS has passed. */
-static void await(const struct lanes *l, struct pollfd *p, bool *answers)
+static void await_probes(const struct lanes *l, struct pollfd *p, bool *answers)
 {
     long until = ocf_now_ms() + ANSWER_MS;
     unsigned open = 0;
@@ -229,7 +229,7 @@ static void await(const struct lanes *l, struct pollfd *p, bool *answers)
     }
 }
 
-static void note(struct lanes *l, const struct lane *lane, const char *why)
+static void record_skipped_network(struct lanes *l, const struct lane *lane, const char *why)
 {
     size_t len = strlen(l->passed);
 
@@ -238,7 +238,7 @@ static void note(struct lanes *l, const struct lane *lane, const char *why)
                    lane->name[0] != '\0' ? "' " : " ", why);
 }
 
-void lanes_try(struct lanes *l)
+void lanes_sort_by_reachability(struct lanes *l)
 {
     bool answers[LANES_MAX] = {false};
     struct pollfd p[LANES_MAX];
@@ -249,9 +249,9 @@ void lanes_try(struct lanes *l)
         return; /* nothing to choose from */
     }
     for (unsigned i = 0; i + 1 < l->n; i++) {
-        p[i] = (struct pollfd){.fd = call(&l->lane[i]), .events = POLLOUT};
+        p[i] = (struct pollfd){.fd = start_probe(&l->lane[i]), .events = POLLOUT};
     }
-    await(l, p, answers);
+    await_probes(l, p, answers);
     for (unsigned i = 0; i + 1 < l->n; i++) {
         if (p[i].fd >= 0) {
             (void)close(p[i].fd);
@@ -266,20 +266,20 @@ void lanes_try(struct lanes *l)
     }
     for (unsigned i = 0;
          i + 1 < was.n && !answers[i] && n > 0 && strcmp(l->lane[0].name, was.lane[i].name) != 0; i++) {
-        note(l, &was.lane[i], "is unreachable");
+        record_skipped_network(l, &was.lane[i], "is unreachable");
     }
 }
 
 /* ---- selecting a network ---- */
 
-const struct lane *lanes_now(const struct lanes *l)
+const struct lane *lanes_current(const struct lanes *l)
 {
     return &l->lane[l->at];
 }
 
 bool lanes_uri(const struct lanes *l, char *out, size_t size)
 {
-    const struct lane *lane = lanes_now(l);
+    const struct lane *lane = lanes_current(l);
 
     if (lane->name[0] == '\0') {
         return false;
@@ -288,13 +288,13 @@ bool lanes_uri(const struct lanes *l, char *out, size_t size)
     return true;
 }
 
-int lanes_put_host(const struct lanes *l, const struct route *route, virTypedParameterPtr *params, int *n,
-                   int *max)
+int lanes_add_tls_destination(const struct lanes *l, const struct route *route, virTypedParameterPtr *params,
+                              int *n, int *max)
 {
     const char *at = strstr(route->data_uri, "://");
     char host[sizeof route->data_uri];
 
-    if (lanes_now(l)->name[0] == '\0' || !route->tls || at == NULL) {
+    if (lanes_current(l)->name[0] == '\0' || !route->tls || at == NULL) {
         return 0;
     }
     at += 3 + (at[3] == '[');
@@ -312,7 +312,7 @@ bool lanes_next(struct lanes *l, const char *why)
     if (!lanes_are_left(l)) {
         return false;
     }
-    note(l, &l->lane[l->at], why);
+    record_skipped_network(l, &l->lane[l->at], why);
     l->at++;
     return true;
 }
@@ -321,14 +321,14 @@ void lanes_replace(struct lanes *l, const struct lanes *told)
 {
     struct lanes next = *told;
 
-    note(l, lanes_now(l), "was replaced during the migration");
+    record_skipped_network(l, lanes_current(l), "was replaced during the migration");
     memcpy(next.passed, l->passed, sizeof next.passed);
     next.changes = l->changes + 1;
     *l = next;
-    lanes_try(l);
+    lanes_sort_by_reachability(l);
 }
 
-void lanes_say(const struct lanes *l)
+void lanes_print_used(const struct lanes *l)
 {
     if (l->passed[0] != '\0') {
         ocf_say("network: %s", l->lane[l->at].name);

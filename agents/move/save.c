@@ -37,16 +37,16 @@
 #include "move/save_files.h"
 #include "move/warm.h"
 
-#define ABORTED_MS  200 /* time for libvirt to roll back an aborted save */
-#define CALL_OFF_MS 5000
-#define LOOK_MS     10
+#define ABORTED_MS 200 /* time for libvirt to roll back an aborted save */
+#define CANCEL_MS  5000
+#define POLL_MS    10
 
 /* ---- saving ---- */
 
 static struct save_files files;
 
 static struct {
-    virConnectPtr conn; /* not_saved() may replace it */
+    virConnectPtr conn; /* handle_failed_save() may replace it */
     virDomainPtr dom;
     struct domain live; /* the live XML, including the backing chains */
     struct state state;
@@ -65,7 +65,7 @@ static bool is_precopy(void)
     return ocf_bool("warm") && *ocf_get("last_cycle") != '\0';
 }
 
-static int save_call(void *unused)
+static int call_libvirt_save(void *unused)
 {
     int rc = virDomainSaveFlags(s.dom, files.tmp, NULL, 0);
 
@@ -76,21 +76,21 @@ static int save_call(void *unused)
     return rc;
 }
 
-static void tell_target(bool whole)
+static void send_result_to_target(bool whole)
 {
     if (s.followed) {
-        warm_tell(files.told, whole ? GROWING_WHOLE : GROWING_GIVEN_UP, whole ? &s.state : NULL);
+        warm_write_status(files.told, whole ? GROWING_WHOLE : GROWING_GIVEN_UP, whole ? &s.state : NULL);
     }
     s.followed = false;
 }
 
 /* Reports a failed save after which no restore is needed, normally because the VM was resumed. */
-static int fail_running(enum job_end end, enum virt_state state)
+static int fail_without_restore(enum job_end end, enum virt_state state)
 {
     if (state == VIRT_RUNNING || state == VIRT_PAUSED) {
         (void)unlink(files.tmp); /* in other states it may be the only copy of the memory */
     }
-    tell_target(false);
+    send_result_to_target(false);
     return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': %s; its state on this host is now %s", vm.name,
                     end == JOB_TIMED_OUT   ? "the save timed out and was aborted"
                     : end == JOB_CANCELLED ? "the operation was cancelled"
@@ -100,7 +100,7 @@ static int fail_running(enum job_end end, enum virt_state state)
 
 /* Resumes the VM, unless an operator paused it during a pre-copy. Looks the VM up again, because the
  * connection may have been replaced. */
-static bool resume(void)
+static bool resume_vm(void)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
 
@@ -109,7 +109,7 @@ static bool resume(void)
 }
 
 /* Clears the mark that the cluster paused the VM, so that a later pause is not taken for ours (W5). */
-static void forget_halt(void)
+static void clear_pause_mark(void)
 {
     AUTO_DOMAIN virDomainPtr dom = NULL;
 
@@ -120,7 +120,7 @@ static void forget_halt(void)
 
 /* Deletes the .meta file durably, because a VM that keeps running must not have a valid saved state, even
  * after a host crash (S7). */
-static bool take_name_away(void)
+static bool invalidate_saved_state(void)
 {
     struct err e = ERR_INIT;
 
@@ -135,18 +135,18 @@ static bool take_name_away(void)
  * The VM is resumed only if the save was not cancelled, because the node may have lost quorum (S2).
  * Otherwise the VM stays paused until the cluster decides to resume it.
  */
-static int fail_ended(const struct err *e, const char *file)
+static int restore_after_failure(const struct err *e, const char *file)
 {
     bool runs = s.state.was_running;
 
-    tell_target(false);
+    send_result_to_target(false);
     if (virDomainRestoreFlags(s.conn, file, NULL, VIR_DOMAIN_SAVE_PAUSED) < 0) {
         return ocf_fail(OCF_ERR_GENERIC,
                         "cannot save VM '%s': %s; restarting it from its saved memory also failed: %s; the "
                         "saved memory in '%s' may be damaged; inspect that file, or cold boot the VM",
                         vm.name, e->msg, virt_why(), file);
     }
-    runs = take_name_away() && runs && !bounded_cancelled() && resume();
+    runs = invalidate_saved_state() && runs && !bounded_cancelled() && resume_vm();
     (void)unlink(file);
     return ocf_fail(OCF_ERR_GENERIC, "cannot save VM '%s': %s; the VM is %s%s", vm.name, e->msg,
                     runs ? "running" : "paused", runs == s.state.was_running ? " as before" : "");
@@ -160,13 +160,13 @@ static int sync_file(const char *path, struct err *e)
                                      : err_set(e, RC_IO, "cannot sync '%s': %s", path, strerror(errno));
 }
 
-static int not_cancelled(struct err *e)
+static int check_not_cancelled(struct err *e)
 {
     return bounded_cancelled() ? err_set(e, RC_FAILED, "the operation was cancelled or timed out") : RC_OK;
 }
 
 /* Syncs and checksums the temporary file, waits for QEMU to exit, and records the disks' fingerprints. */
-static int harden(struct err *e)
+static int sync_and_fingerprint(struct err *e)
 {
     long t = ocf_now_ms();
     int rc = sync_file(files.tmp, e);
@@ -187,7 +187,7 @@ static int harden(struct err *e)
         s.state.n_disks = 0;
         rc = state_look_at_disks(&s.live, &s.state, e);
     }
-    return rc == RC_OK ? not_cancelled(e) : rc;
+    return rc == RC_OK ? check_not_cancelled(e) : rc;
 }
 
 static int write_meta(struct err *e)
@@ -212,7 +212,7 @@ static void store_state(void)
 
     s.stored = true;
     s.failed = files.tmp;
-    if (harden(&s.error) != RC_OK) {
+    if (sync_and_fingerprint(&s.error) != RC_OK) {
         return;
     }
     t = ocf_now_ms();
@@ -223,16 +223,16 @@ static void store_state(void)
     s.failed = files.file;
     /* Check for cancellation last: the storage may have stalled so long that clusterd no longer waits for
      * this state (S7). */
-    if (write_meta(&s.error) != RC_OK || not_cancelled(&s.error) != RC_OK) {
+    if (write_meta(&s.error) != RC_OK || check_not_cancelled(&s.error) != RC_OK) {
         return;
     }
     s.failed = NULL;
-    tell_target(true);
+    send_result_to_target(true);
     s.fsync_ms += ocf_now_ms() - t;
 }
 
 /* Stores the state and reports the result, after libvirt has finished with the VM. */
-static int publish(void)
+static int publish_saved_state(void)
 {
     char still[40];
 
@@ -240,7 +240,7 @@ static int publish(void)
         store_state();
     }
     if (s.failed != NULL) {
-        return fail_ended(&s.error, s.failed);
+        return restore_after_failure(&s.error, s.failed);
     }
     (void)snprintf(still, sizeof still, " still_ms=%ld", ocf_now_ms() - s.warm.stopped);
     ocf_say("saved: bytes=%llu save_ms=%ld fsync_ms=%ld checksum_ms=%ld%s", (unsigned long long)s.state.bytes,
@@ -253,7 +253,7 @@ static int publish(void)
  * vm_state_afterwards()). If the QEMU log ends with the save, the VM has not run since, and the state is
  * valid (S7).
  */
-static int not_saved(enum job_end end, time_t since)
+static int handle_failed_save(enum job_end end, time_t since)
 {
     AUTO_DOMAIN virDomainPtr defined = NULL;
     enum virt_state state;
@@ -270,7 +270,7 @@ static int not_saved(enum job_end end, time_t since)
     saved = s.warm.complete ||
             ending_was(virDomainGetName(s.dom), s.warm.until != 0 ? "from snapshot" : "saved", since);
     if (state != VIRT_ABSENT || !saved || vm_open(&conn) != OCF_SUCCESS) {
-        return fail_running(end, state);
+        return fail_without_restore(end, state);
     }
     (void)virConnectClose(s.conn);
     s.conn = conn;
@@ -278,17 +278,17 @@ static int not_saved(enum job_end end, time_t since)
     if (defined != NULL) { /* remove a warm save's temporary definition (S1) */
         (void)vm_adopt(defined);
     }
-    return publish();
+    return publish_saved_state();
 }
 
 /* ---- recovering a save whose agent and child processes were killed ---- */
 
 /* Returns true if an earlier run of this job created the progress file. */
-static bool was_begun(void)
+static bool save_was_started(void)
 {
     struct growing g;
 
-    return growing_ask(files.told, &g, NULL) == RC_OK && strcmp(g.tag, files.tag) == 0;
+    return growing_read_progress(files.told, &g, NULL) == RC_OK && strcmp(g.tag, files.tag) == 0;
 }
 
 /* Returns true if an earlier run of this job already wrote the .meta file. */
@@ -302,7 +302,7 @@ static bool was_completed(void)
 {
     struct growing g;
 
-    return is_precopy() ? growing_ask(files.told, &g, NULL) == RC_OK && g.is == GROWING_WHOLE
+    return is_precopy() ? growing_read_progress(files.told, &g, NULL) == RC_OK && g.is == GROWING_WHOLE
                         : ending_was(s.live.name, "from snapshot", 0) || ending_was(s.live.name, "saved", 0);
 }
 
@@ -324,37 +324,37 @@ static int read_saved_xml(struct err *e)
     if (rc == RC_OK && !was_completed()) {
         rc = err_set(e, RC_REFUSED, "the QEMU log does not show that the save completed");
     }
-    return rc == RC_OK ? chain_name(&s.live) : rc;
+    return rc == RC_OK ? domain_add_backing_chains(&s.live) : rc;
 }
 
-static int take_up_ended(void)
+static int recover_after_qemu_exit(void)
 {
     struct err e = ERR_INIT;
 
     if (was_published()) { /* too late to abort: the target may have all of it */
-        tell_target(true);
+        send_result_to_target(true);
         ocf_say("saved: an earlier attempt had already saved the VM before the agent was killed");
         return OCF_SUCCESS;
     }
     if (read_saved_xml(&e) != RC_OK) {
-        tell_target(false);
+        send_result_to_target(false);
         return ocf_fail(OCF_ERR_GENERIC,
                         "cannot save VM '%s': the agent was killed and left an incomplete saved state: %s",
                         vm.name, e.msg);
     }
     s.state.was_running = ocf_bool("warm"); /* otherwise the cluster knows, and resumes the VM */
-    return publish();
+    return publish_saved_state();
 }
 
 /* Aborts libvirt's job, if it is still running, and waits for it to end. */
-static void end_job(virDomainPtr dom)
+static void abort_libvirt_job(virDomainPtr dom)
 {
     long until = ocf_now_ms() + ocf_left_ms() / 2;
     virDomainJobInfo job;
 
     while (virDomainGetJobInfo(dom, &job) == 0 && job.type != VIR_DOMAIN_JOB_NONE && ocf_now_ms() < until) {
         (void)virDomainAbortJob(dom);
-        ocf_sleep_ms(LOOK_MS);
+        ocf_sleep_ms(POLL_MS);
     }
     if (is_precopy()) { /* last, because a libvirt job blocks monitor commands */
         precopy_cancel(dom);
@@ -362,16 +362,16 @@ static void end_job(virDomainPtr dom)
 }
 
 /* Recovers when the VM still exists: deletes the save's files, and resumes the VM after a warm save. */
-static int take_up_running(enum virt_state state)
+static int recover_running_vm(enum virt_state state)
 {
-    bool runs =
-        take_name_away() && (state == VIRT_RUNNING || (ocf_bool("warm") && !bounded_cancelled() && resume()));
+    bool runs = invalidate_saved_state() &&
+                (state == VIRT_RUNNING || (ocf_bool("warm") && !bounded_cancelled() && resume_vm()));
 
     (void)unlink(files.tmp);
     (void)unlink(files.file);
-    tell_target(false);
+    send_result_to_target(false);
     if (runs && is_precopy()) {
-        forget_halt();
+        clear_pause_mark();
     }
     return ocf_fail(OCF_ERR_GENERIC,
                     "cannot save VM '%s': the agent was killed; the VM's state on this host is now %s",
@@ -380,22 +380,22 @@ static int take_up_running(enum virt_state state)
 
 /* Recovers a save that libvirt continued after the agent was killed. If the VM still exists, the save is
  * abandoned. Otherwise the saved state is published. */
-static int take_up(void)
+static int recover_interrupted_save(void)
 {
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(s.conn, vm.uuid);
     enum virt_state state = VIRT_ABSENT;
 
     s.followed = ocf_bool("warm");
     if (dom != NULL) { /* may be only the temporary definition (S1) */
-        end_job(dom);
+        abort_libvirt_job(dom);
         state = vm_state_afterwards();
         (void)vm_adopt(dom);
     }
     if (state == VIRT_ABSENT) {
-        return take_up_ended();
+        return recover_after_qemu_exit();
     }
     return state == VIRT_RUNNING || state == VIRT_PAUSED
-               ? take_up_running(state)
+               ? recover_running_vm(state)
                : ocf_fail(OCF_ERR_GENERIC,
                           "cannot save VM '%s': the agent was killed; the VM's state on this host is now %s",
                           vm.name, virt_state_word(state));
@@ -403,7 +403,7 @@ static int take_up(void)
 
 /* ---- running a new save ---- */
 
-static unsigned long long memory(void)
+static unsigned long long vm_memory_bytes(void)
 {
     int pid = qemu_find(vm.uuid);
     unsigned long long used = pid > 0 ? qemu_memory(pid) : 0;
@@ -413,7 +413,7 @@ static unsigned long long memory(void)
 
 /* Checks the free space, because a full volume pauses every VM that writes to it. Returns true if the free
  * space is unknown. */
-static bool has_room(unsigned long long need, unsigned long long *room)
+static bool has_free_space(unsigned long long need, unsigned long long *room)
 {
     char folder[PATH_MAX];
 
@@ -422,11 +422,11 @@ static bool has_room(unsigned long long need, unsigned long long *room)
     return volume_check_space(folder, need, room) != RC_REFUSED;
 }
 
-static int check_room(void)
+static int check_free_space(void)
 {
-    unsigned long long need = memory(), room = 0;
+    unsigned long long need = vm_memory_bytes(), room = 0;
 
-    return has_room(need, &room)
+    return has_free_space(need, &room)
                ? OCF_SUCCESS
                : ocf_fail(OCF_ERR_GENERIC,
                           "cannot save VM '%s': its memory needs %s, but '%.*s' has %s free, including %s "
@@ -449,13 +449,13 @@ static bool may_have_exited(void)
  */
 static bool save_warm(enum job_end *end)
 {
-    unsigned long long used = memory(), room = 0;
+    unsigned long long used = vm_memory_bytes(), room = 0;
     struct err e = ERR_INIT;
     int rc = warm_check(&s.live, &e);
 
     s.warm = (struct warm){.file = files.tmp, .most = used + used / 2, .saved = store_state};
     s.warm.until = ocf_now_ms() + ocf_left_ms() / 2; /* leaves time for a cold save */
-    if (rc == RC_OK && !has_room(s.warm.most, &room)) {
+    if (rc == RC_OK && !has_free_space(s.warm.most, &room)) {
         rc = err_set(&e, RC_REFUSED,
                      "the VM must be paused while its memory is saved, because the volume has too little "
                      "free space for a live save");
@@ -469,20 +469,20 @@ static bool save_warm(enum job_end *end)
         (void)err_set(&e, RC_FAILED, "%s", s.warm.why);
     }
     ocf_say("cold: %s", e.msg);
-    s.warm.until = 0; /* not_saved() must look for the log line of a cold save */
-    tell_target(false);
+    s.warm.until = 0; /* handle_failed_save() must look for the log line of a cold save */
+    send_result_to_target(false);
     (void)unlink(files.tmp);
     return false;
 }
 
 /* Deletes old state files, because a running VM has no saved state (S7). Creates the progress file with
  * this job's tag, so that a retry after a killed agent can identify the files. */
-static void begin_files(void)
+static void reset_save_files(void)
 {
     (void)unlink(files.tmp); /* left over from a host crash */
     (void)unlink(files.file);
     (void)unlink(files.meta);
-    warm_tell(files.told, GROWING_ON, NULL);
+    warm_write_status(files.told, GROWING_ON, NULL);
     s.followed = ocf_bool("warm");
 }
 
@@ -504,12 +504,13 @@ static int run_precopy(struct precopy *p, struct err *e)
         return rc;
     }
     s.warm = (struct warm){.stopped = p->stopped, .summed = true, .bytes = p->bytes, .sum = p->sum};
-    warm_tell(files.told, GROWING_WHOLE, NULL); /* for take_up(), if this process is killed */
+    warm_write_status(files.told, GROWING_WHOLE,
+                      NULL); /* for recover_interrupted_save(), if this process is killed */
     s.followed = false;
     if (virDomainDestroy(s.dom) < 0) {
         rc = err_set(e, RC_FAILED, "cannot stop QEMU: %s", virt_why());
     }
-    return rc != RC_OK && qemu_wait_end(vm.uuid, CALL_OFF_MS) != 0 ? rc : RC_OK;
+    return rc != RC_OK && qemu_wait_end(vm.uuid, CANCEL_MS) != 0 ? rc : RC_OK;
 }
 
 static int save_precopy(time_t since)
@@ -527,15 +528,15 @@ static int save_precopy(time_t since)
     precopy_end(&p);
     s.save_ms = ocf_now_ms() - began;
     if (rc == RC_OK) {
-        return publish();
+        return publish_saved_state();
     }
     (void)snprintf(s.why, sizeof s.why, "%s", e.msg);
     (void)unlink(files.tmp);
     if (virt_state(s.dom) == VIRT_RUNNING) {
-        forget_halt();
+        clear_pause_mark();
     }
     s.state.was_running = !precopy_is_suspended(s.dom);
-    return not_saved(JOB_FAILED, since);
+    return handle_failed_save(JOB_FAILED, since);
 }
 
 static int save_domain(void)
@@ -561,16 +562,16 @@ static int save_domain(void)
     s.state.was_running = state == VIRT_RUNNING;
     /* Fingerprint the disks now, so that an unsuitable disk is found before the VM stops. */
     if (vm_parse_live(s.dom, &s.live, &e) != RC_OK || state_look_at_disks(&s.live, &s.state, &e) != RC_OK ||
-        snapshots_keep(s.dom, &e) != RC_OK) {
+        snapshots_save(s.dom, &e) != RC_OK) {
         err_wrap(&e, "cannot save VM '%s'", vm.name);
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     rc = vm_check_blockers(&s.live); /* S7: never write a state that no node can restore */
-    rc = rc == OCF_SUCCESS ? check_room() : rc;
+    rc = rc == OCF_SUCCESS ? check_free_space() : rc;
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    begin_files();
+    reset_save_files();
     if (is_precopy()) {
         return save_precopy(since);
     }
@@ -581,10 +582,10 @@ static int save_domain(void)
     (void)snprintf(s.why, sizeof s.why, "cannot start a thread");
     if (!ocf_bool("warm") || !s.state.was_running || !save_warm(&end)) {
         s.warm.stopped = s.state.was_running ? ocf_now_ms() : 0;
-        end = job_run(s.dom, save_call, NULL, ocf_now_ms() + ocf_left_ms() * 3 / 4, &remaining);
+        end = job_run(s.dom, call_libvirt_save, NULL, ocf_now_ms() + ocf_left_ms() * 3 / 4, &remaining);
     }
     s.save_ms = ocf_now_ms() - began;
-    return end == JOB_DONE ? publish() : not_saved(end, since);
+    return end == JOB_DONE ? publish_saved_state() : handle_failed_save(end, since);
 }
 
 /* Deletes the progress file after a failure, unless the target of a warm save still needs to read it. */
@@ -595,10 +596,10 @@ static void drop_progress_file(void)
     }
 }
 
-static int save_or_take_up(struct action *a)
+static int save_or_recover(struct action *a)
 {
-    if (was_begun()) {
-        return take_up();
+    if (save_was_started()) {
+        return recover_interrupted_save();
     }
     if (a->dom == NULL) {
         return action_unmet(a, UNMET_RUNNING);
@@ -608,18 +609,18 @@ static int save_or_take_up(struct action *a)
                         vm.name);
     }
     (void)vm_adopt(s.dom);
-    vm_tell_last_changes(s.dom);
+    vm_report_final_changes(s.dom);
     media_make_optional(s.dom);
     return save_domain();
 }
 
-static int save(struct action *a)
+static int run_save(struct action *a)
 {
     int rc;
 
     s.conn = a->conn;
     s.dom = a->dom;
-    rc = save_or_take_up(a);
+    rc = save_or_recover(a);
     a->conn = s.conn;
     if (rc == OCF_SUCCESS) {
         vm_say_gone(a->conn);
@@ -645,7 +646,7 @@ static int unmet_save(struct action *a, enum action_unmet what)
  * Aborts libvirt's save, so that the VM keeps running. libvirt continues a save after its caller is
  * killed, and the VM would stop with its memory in a file that the cluster does not know of (S7).
  */
-static int call_off(void)
+static int abort_orphaned_save(void)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
     AUTO_DOMAIN virDomainPtr dom = NULL;
@@ -670,14 +671,14 @@ static void finish_save(struct action *a, int rc)
 
     (void)a;
     if (rc != OCF_SUCCESS && ocf_bool("warm")) {
-        (void)bounded_ask(call_off, CALL_OFF_MS, &said);
+        (void)bounded_ask(abort_orphaned_save, CANCEL_MS, &said);
     }
 }
 
 static int prepare_save(struct action *a)
 {
     (void)a;
-    return save_files_find(&files);
+    return save_files_init(&files);
 }
 
 /* NEEDS_LAUNCHER: if clusterd exits, the save is cancelled and the VM keeps running, because an unreported
@@ -693,6 +694,6 @@ const struct action_row action_save = {
     .params = {"state_file", "tag"},
     .prepare = prepare_save,
     .unmet = unmet_save,
-    .run = save,
+    .run = run_save,
     .finish = finish_save,
 };

@@ -18,6 +18,6 @@ struct save_files {
 };
 
 /* Fills f from the parameters `state_file` and `tag`. Returns an OCF code. */
-int save_files_find(struct save_files *f);
+int save_files_init(struct save_files *f);
 
 #endif

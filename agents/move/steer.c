@@ -18,7 +18,7 @@
 #include "move/converge.h"
 #include "move/transport.h"
 
-#define ANY_MIB             (INT64_MAX >> 20) /* libvirt's value for unlimited */
+#define UNLIMITED_MIB       (INT64_MAX >> 20) /* libvirt's value for unlimited */
 #define MIB                 (1024ull * 1024)
 #define NETWORK_CHANGES_MAX 3    /* a link may flap */
 #define SHORT_MS            1000 /* shorter migrations need no steering */
@@ -33,7 +33,7 @@
  * the migration has just ended. */
 static bool set_speed(virDomainPtr dom, unsigned long mib)
 {
-    unsigned long most = mib != 0 ? mib : (unsigned long)ANY_MIB;
+    unsigned long most = mib != 0 ? mib : (unsigned long)UNLIMITED_MIB;
 
     if (virDomainMigrateSetMaxSpeed(dom, most, 0) < 0) {
         return false;
@@ -44,14 +44,14 @@ static bool set_speed(virDomainPtr dom, unsigned long mib)
 
 /* Reads clusterd's latest list of networks. Returns false if clusterd has sent none since the migration
  * began. */
-static bool read_told(struct lanes *told)
+static bool read_network_update(struct lanes *told)
 {
     AUTO_CLOSE int fd = open(ocf_get("told"), O_RDONLY | O_CLOEXEC);
     char text[8192];
     ssize_t n = fd >= 0 ? read(fd, text, sizeof text - 1) : 0;
 
     text[n > 0 ? n : 0] = '\0';
-    lanes_read(told, text);
+    lanes_parse(told, text);
     return told->n > 1;
 }
 
@@ -69,9 +69,9 @@ static const struct lane *find_lane(const struct lanes *l, const char *name)
 static unsigned long read_limit(const struct lanes *l)
 {
     struct lanes told;
-    const struct lane *latest = read_told(&told) ? find_lane(&told, lanes_now(l)->name) : NULL;
+    const struct lane *latest = read_network_update(&told) ? find_lane(&told, lanes_current(l)->name) : NULL;
 
-    return (latest != NULL ? latest : lanes_now(l))->mib;
+    return (latest != NULL ? latest : lanes_current(l))->mib;
 }
 
 /* Returns true if the migration should restart on a newly assigned network (REQ-L12). QEMU cannot change
@@ -80,9 +80,9 @@ static unsigned long read_limit(const struct lanes *l)
 static bool should_change_network(struct steer *s, const struct pace *p)
 {
     const struct lanes *l = s->share.lanes;
-    const char *own = lanes_now(l)->name;
+    const char *own = lanes_current(l)->name;
 
-    if (!s->may_change_network || l->changes >= NETWORK_CHANGES_MAX || !read_told(&s->told) ||
+    if (!s->may_change_network || l->changes >= NETWORK_CHANGES_MAX || !read_network_update(&s->told) ||
         strcmp(s->told.assigned, l->assigned) == 0 || strcmp(s->told.assigned, own) == 0) {
         return false;
     }
@@ -91,14 +91,14 @@ static bool should_change_network(struct steer *s, const struct pace *p)
     return s->changes_network;
 }
 
-void share_begin(struct share *s, const struct lanes *l, virDomainPtr dom)
+void bandwidth_share_init(struct share *s, const struct lanes *l, virDomainPtr dom)
 {
     *s = (struct share){.lanes = l, .mib = read_limit(l)};
     (void)set_speed(dom, s->mib);
 }
 
 /* Applies clusterd's latest bandwidth limit to the migration. */
-static void share_follow(struct share *s, virDomainPtr dom)
+static void update_bandwidth_share(struct share *s, virDomainPtr dom)
 {
     unsigned long mib = read_limit(s->lanes);
 
@@ -109,10 +109,10 @@ static void share_follow(struct share *s, virDomainPtr dom)
 
 /* ---- reports ---- */
 
-static void say_step(const struct converge_next *next, const char *fmt, ...)
+static void report_step(const struct converge_next *next, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-static void say_step(const struct converge_next *next, const char *fmt, ...)
+static void report_step(const struct converge_next *next, const char *fmt, ...)
 {
     char what[100];
     va_list ap;
@@ -127,7 +127,7 @@ static void say_step(const struct converge_next *next, const char *fmt, ...)
 /* ---- QMP commands that libvirt has no API for ---- */
 
 /* Runs a QMP command and returns its result, which the caller releases. Returns NULL on failure. */
-static json_object *ask_qemu(virDomainPtr dom, const char *command)
+static json_object *run_qmp_command(virDomainPtr dom, const char *command)
 {
     AUTO_FREE char *answer = NULL;
     AUTO_JSON json_object *doc = NULL;
@@ -143,9 +143,9 @@ static json_object *ask_qemu(virDomainPtr dom, const char *command)
     return value;
 }
 
-bool steer_qemu_offers(virDomainPtr dom, const char *capability)
+bool steer_qemu_has_capability(virDomainPtr dom, const char *capability)
 {
-    AUTO_JSON json_object *all = ask_qemu(dom, "{\"execute\":\"query-migrate-capabilities\"}");
+    AUTO_JSON json_object *all = run_qmp_command(dom, "{\"execute\":\"query-migrate-capabilities\"}");
     size_t n = json_object_is_type(all, json_type_array) ? json_object_array_length(all) : 0;
 
     for (size_t i = 0; i < n; i++) {
@@ -164,15 +164,15 @@ bool steer_qemu_offers(virDomainPtr dom, const char *capability)
  * fetch it. libvirt's figure counts each page once per pass, so it underestimates a guest that keeps
  * rewriting the same memory.
  */
-static void measure_dirty(struct steer *s)
+static void measure_dirty_rate(struct steer *s)
 {
     json_object *answer, *rate = NULL;
 
     if (!s->asked) {
-        answer = ask_qemu(s->dom, "{\"execute\":\"calc-dirty-rate\",\"arguments\":{\"calc-time\":1}}");
+        answer = run_qmp_command(s->dom, "{\"execute\":\"calc-dirty-rate\",\"arguments\":{\"calc-time\":1}}");
         s->asked = true;
     } else {
-        answer = ask_qemu(s->dom, "{\"execute\":\"query-dirty-rate\"}");
+        answer = run_qmp_command(s->dom, "{\"execute\":\"query-dirty-rate\"}");
         if (json_object_object_get_ex(answer, "dirty-rate", &rate) && json_object_get_int64(rate) >= 0) {
             s->dirty = (unsigned long long)json_object_get_int64(rate) * MIB + 1;
         }
@@ -181,7 +181,7 @@ static void measure_dirty(struct steer *s)
 }
 
 /* Sets the vCPU throttling that QEMU applies at its next throttling step, between two passes. */
-static bool slow_down(struct steer *s, uint32_t percent)
+static bool throttle_vcpus(struct steer *s, uint32_t percent)
 {
     char command[200];
     AUTO_JSON json_object *answer = NULL;
@@ -190,28 +190,28 @@ static bool slow_down(struct steer *s, uint32_t percent)
                    "{\"execute\":\"migrate-set-parameters\",\"arguments\":{\"cpu-throttle-initial\":%u,"
                    "\"cpu-throttle-increment\":%u,\"max-cpu-throttle\":%u}}",
                    percent, percent, percent);
-    answer = ask_qemu(s->dom, command);
+    answer = run_qmp_command(s->dom, command);
     return answer != NULL;
 }
 
 /* ---- convergence steps ---- */
 
 /* Applies one decision. Returns false if the migration is to be aborted. */
-static bool carry_out(struct steer *s, const struct converge_next *next)
+static bool apply_converge_step(struct steer *s, const struct converge_next *next)
 {
     switch (next->step) {
     case CONVERGE_STOP:
         s->stop_ms = next->value;
         if (virDomainMigrateSetMaxDowntime(s->dom, next->value, 0) == 0) {
-            say_step(next, "raising the allowed downtime to %s", duration_text(next->value).text);
+            report_step(next, "raising the allowed downtime to %s", duration_text(next->value).text);
         }
         return true;
     case CONVERGE_SLOW:
         s->slow = next->value;
         s->slowed = false;
         s->slow_since = s->pass;
-        if (slow_down(s, next->value)) {
-            say_step(next, "throttling the guest's vCPUs by %u %%", next->value);
+        if (throttle_vcpus(s, next->value)) {
+            report_step(next, "throttling the guest's vCPUs by %u %%", next->value);
         } else {
             s->may_slow = false;
         }
@@ -221,14 +221,14 @@ static bool carry_out(struct steer *s, const struct converge_next *next)
             s->switched = true;
             s->post_copy_moved = ocf_now_ms();
             /* clusterd searches this message for "(post-copy)" */
-            say_step(next,
-                     "the VM now runs on the target node while its remaining memory is copied (post-copy)");
+            report_step(
+                next, "the VM now runs on the target node while its remaining memory is copied (post-copy)");
         } else {
             s->may_post_copy = false;
         }
         return true;
     case CONVERGE_GIVE_UP:
-        say_step(next, "aborting the live migration");
+        report_step(next, "aborting the live migration");
         (void)snprintf(s->why, sizeof s->why, "%s", next->why);
         return false;
     case CONVERGE_GOES_ON:
@@ -242,7 +242,7 @@ static bool carry_out(struct steer *s, const struct converge_next *next)
  * higher than the link's rate. Short passes appear slower than they are, because they are sampled only
  * twice a second. The result is therefore at least half the previous rate.
  */
-static unsigned long long speed_of(const struct steer *s, const struct pace *p, long now)
+static unsigned long long previous_pass_rate(const struct steer *s, const struct pace *p, long now)
 {
     unsigned long long ms = (unsigned long long)(now - s->pass_began) + 1,
                        speed = (p->pass > 1 ? s->left : p->total - p->left) * 1000 / ms;
@@ -254,7 +254,7 @@ static unsigned long long speed_of(const struct steer *s, const struct pace *p, 
  * Scales up QEMU's downtime limit by the compression ratio. QEMU divides the remaining uncompressed bytes
  * by the compressed transfer rate, and so overestimates the downtime.
  */
-static void allow_stop(struct steer *s, const struct pace *p)
+static void scale_downtime_limit(struct steer *s, const struct pace *p)
 {
     unsigned long long ms = s->stop_ms;
 
@@ -269,7 +269,7 @@ static void allow_stop(struct steer *s, const struct pace *p)
     }
 }
 
-static struct converge_facts facts(const struct steer *s, unsigned long long left)
+static struct converge_facts collect_converge_facts(const struct steer *s, unsigned long long left)
 {
     long time_ms = s->until - ocf_now_ms();
 
@@ -290,15 +290,15 @@ static struct converge_facts facts(const struct steer *s, unsigned long long lef
 
 /* Decides and applies the steps for a new pass, which has `left` bytes to copy. Returns false to abort the
  * migration. */
-static bool decide(struct steer *s, unsigned long long left)
+static bool decide_for_pass(struct steer *s, unsigned long long left)
 {
     struct converge_next next;
 
     do {
-        struct converge_facts f = facts(s, left);
+        struct converge_facts f = collect_converge_facts(s, left);
 
         next = converge_decide(&f);
-        if (!carry_out(s, &next)) {
+        if (!apply_converge_step(s, &next)) {
             return false;
         }
     } while (next.step != CONVERGE_GOES_ON && !s->switched);
@@ -307,22 +307,22 @@ static bool decide(struct steer *s, unsigned long long left)
 
 /* Decides once, in the first pass, whether the link is so slow that a restart with compression would
  * finish sooner. */
-static bool should_pack(struct steer *s, const struct pace *p, long now)
+static bool should_compress(struct steer *s, const struct pace *p, long now)
 {
     unsigned long long ms = (unsigned long long)(now - s->began) + 1, gone = p->total - p->left;
 
-    s->slow_line = p->pass == 1 && gone > 0 && transport_should_pack(s->rate_max, p->left * ms / gone);
-    if (s->slow_line) {
+    s->slow_link = p->pass == 1 && gone > 0 && transport_should_compress(s->rate_max, p->left * ms / gone);
+    if (s->slow_link) {
         ocf_say("progress: step: restarting with memory compression because the network link is slow (%.1f "
                 "MiB/s)",
                 (double)s->rate_max / (double)MIB);
     }
     s->may_pack = false;
-    return s->slow_line;
+    return s->slow_link;
 }
 
 /* Records the latest statistics, the peak rate and whether throttling has taken effect. */
-static void note(struct steer *s, const struct pace *p, long now)
+static void record_statistics(struct steer *s, const struct pace *p, long now)
 {
     if (s->began == 0 && p->pass > 0) {
         s->began = s->pass_began = s->looked = now;
@@ -343,27 +343,27 @@ bool steer(void *arg, const struct pace *p)
     unsigned long long left;
     bool gets_on;
 
-    note(s, p, now);
-    share_follow(&s->share, s->dom);
+    record_statistics(s, p, now);
+    update_bandwidth_share(&s->share, s->dom);
     s->looked = now;
     if (p->pass == 0 || s->switched || now - s->began < SHORT_MS) {
         return true;
     }
-    if (should_change_network(s, p) || (s->may_pack && should_pack(s, p, now))) {
+    if (should_change_network(s, p) || (s->may_pack && should_compress(s, p, now))) {
         return false;
     }
     if (s->dirty == 0) {
-        measure_dirty(s);
+        measure_dirty_rate(s);
     }
-    allow_stop(s, p);
+    scale_downtime_limit(s, p);
     if (p->pass == s->pass || (p->pass == 1 && (now - s->began < RATE_MS || p->left == p->total))) {
         return true;
     }
-    s->speed = speed_of(s, p, now);
+    s->speed = previous_pass_rate(s, p, now);
     left = p->left + (p->pass > 1 ? s->speed * (unsigned long long)since_ms / 2000
                                   : 0); /* estimate for the pass's start */
     s->pass = p->pass;
-    gets_on = decide(s, left);
+    gets_on = decide_for_pass(s, left);
     if (p->pass > 1) {
         s->left = left;
         s->pass_began = now;
@@ -414,7 +414,7 @@ static const char *asked_uri;
 
 enum { RESUMES, SILENT, CANNOT_RESUME };
 
-static int ask_version(void)
+static int query_resume_support(void)
 {
     unsigned long version = 0;
     AUTO_CONNECTION virConnectPtr conn = NULL;
@@ -422,22 +422,22 @@ static int ask_version(void)
     if (virt_open(asked_uri, true, &conn, NULL) != RC_OK || virConnectGetLibVersion(conn, &version) < 0) {
         return SILENT;
     }
-    return post_copy_version_resumes(version) ? RESUMES : CANNOT_RESUME;
+    return libvirt_can_resume_post_copy(version) ? RESUMES : CANNOT_RESUME;
 }
 
 /* Checks whether the libvirt at uri can resume post-copy. Uses a child process, because the link to that
  * host may be down. */
-static int version_at(const char *uri)
+static int resume_support_at(const char *uri)
 {
     CLEANUP(buf_fini) struct buf unused = BUF_INIT;
     int answer;
 
     asked_uri = uri;
-    answer = bounded_ask(ask_version, ASK_MS, &unused);
+    answer = bounded_ask(query_resume_support, ASK_MS, &unused);
     return answer < 0 ? SILENT : answer;
 }
 
-static bool give_up(char *why, size_t size, const char *reason)
+static bool fail_with_reason(char *why, size_t size, const char *reason)
 {
     (void)snprintf(why, size, "%s", reason);
     return false;
@@ -448,7 +448,7 @@ static bool give_up(char *why, size_t size, const char *reason)
  * The agent keeps the VM's lock meanwhile, so both claims stay. clusterd terminates the agent if the
  * target is lost.
  */
-bool post_copy_await(struct steer *s, const char *uri, char *why, size_t size)
+bool post_copy_await_resumable(struct steer *s, const char *uri, char *why, size_t size)
 {
     for (;;) {
         enum virt_state here;
@@ -460,16 +460,17 @@ bool post_copy_await(struct steer *s, const char *uri, char *why, size_t size)
             return false; /* never switched, or QEMU finished without libvirt */
         }
         if (bounded_cancelled() || ocf_now_ms() >= s->until || post_copy_stalled(s)) {
-            return give_up(why, size,
-                           "the interrupted post-copy migration could not be resumed before the timeout");
+            return fail_with_reason(
+                why, size, "the interrupted post-copy migration could not be resumed before the timeout");
         }
         if (vm_state_at(uri) == VIRT_ABSENT) {
-            return give_up(why, size, "QEMU has exited on the target node");
+            return fail_with_reason(why, size, "QEMU has exited on the target node");
         }
-        local = version_at(ocf_get("hypervisor"));
-        remote = version_at(uri);
+        local = resume_support_at(ocf_get("hypervisor"));
+        remote = resume_support_at(uri);
         if (RESUME_FLAG == 0 || local == CANNOT_RESUME || remote == CANNOT_RESUME) {
-            return give_up(why, size, "libvirt 11.2, 11.3 and versions before 8.5 cannot resume a migration");
+            return fail_with_reason(why, size,
+                                    "libvirt 11.2, 11.3 and versions before 8.5 cannot resume a migration");
         }
         if (here == VIRT_CRASHED && local == RESUMES && remote == RESUMES) {
             return true;

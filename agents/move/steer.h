@@ -23,9 +23,9 @@ struct share {
     unsigned long mib;         /* the limit set in libvirt, in MiB/s; 0: unlimited */
 };
 
-/* Sets the bandwidth limit for a migration that is about to start on lanes_now(), replacing any limit left
- * by an earlier migration. */
-void share_begin(struct share *s, const struct lanes *l, virDomainPtr dom);
+/* Sets the bandwidth limit for a migration that is about to start on lanes_current(), replacing any limit
+ * left by an earlier migration. */
+void bandwidth_share_init(struct share *s, const struct lanes *l, virDomainPtr dom);
 
 struct steer {
     virDomainPtr dom;
@@ -33,7 +33,7 @@ struct steer {
     uint32_t stop_ms, stop_max_ms;
     bool may_slow, may_post_copy;
     bool may_pack;  /* may restart with memory compression */
-    bool slow_line; /* aborted in order to restart with compression */
+    bool slow_link; /* aborted in order to restart with compression */
     bool compresses;
     bool may_change_network; /* clusterd chooses the network */
     bool changes_network;    /* aborted because clusterd assigned another network */
@@ -56,7 +56,7 @@ struct steer {
 };
 
 /* Whether the VM's QEMU lists this migration capability. */
-bool steer_qemu_offers(virDomainPtr dom, const char *capability);
+bool steer_qemu_has_capability(virDomainPtr dom, const char *capability);
 
 /* Callback for struct job_watch: acts on the latest statistics. Returns false to abort the migration. */
 bool steer(void *steer, const struct pace *p);
@@ -81,7 +81,7 @@ unsigned post_copy_resume_flag(void);
 
 /* Returns true if this libvirt version (from virConnectGetLibVersion()) can resume post-copy. That works
  * since 8.5, but in 11.2 and 11.3 the attempt crashes the target's daemon. */
-static inline bool post_copy_version_resumes(unsigned long version)
+static inline bool libvirt_can_resume_post_copy(unsigned long version)
 {
     return version >= 8005000 && (version < 11002000 || version >= 11004000);
 }
@@ -90,6 +90,6 @@ static inline bool post_copy_version_resumes(unsigned long version)
  * After a failure in post-copy, waits until the migration to the libvirt at `uri` can be resumed. Returns
  * false if resuming is impossible, with the reason in `why`, or if it is not needed.
  */
-bool post_copy_await(struct steer *s, const char *uri, char *why, size_t size);
+bool post_copy_await_resumable(struct steer *s, const char *uri, char *why, size_t size);
 
 #endif

@@ -39,7 +39,7 @@ struct slice slice_of(const struct domain_disk *k)
     return (struct slice){number_attribute(n, "offset"), number_attribute(n, "size")};
 }
 
-static int no_driver(const char *disk, struct err *e)
+static int fail_no_driver(const char *disk, struct err *e)
 {
     return err_set(e, RC_REFUSED, "the storage type of '%s' does not support this kind of copy", disk);
 }
@@ -73,7 +73,7 @@ char *target_locator(const char *disk, struct slice part, struct err *e)
     if (part.size == 0 && (disk[0] == '/' || driver == NULL)) {
         text = strdup(net_disk_url(disk, url) ? url : disk);
     } else if (driver == NULL) {
-        (void)no_driver(disk, e);
+        (void)fail_no_driver(disk, e);
         return NULL;
     } else {
         text = json_locator(driver, disk, part);
@@ -85,7 +85,7 @@ char *target_locator(const char *disk, struct slice part, struct err *e)
 }
 
 /* Rewrites qemu-img's error in e, without the locator that qemu-img prints before its reason. */
-static int cannot(const char *verb, const char *disk, struct err *e)
+static int fail_qemu_img(const char *verb, const char *disk, struct err *e)
 {
     const char *end = strstr(e->msg, "}': ");
     char why[sizeof e->msg];
@@ -106,7 +106,7 @@ int target_size(const char *disk, struct slice part, const char *format, uint64_
     rc = image_virtual_size(locator, format, bytes, &known, e);
     free(locator);
     if (rc != RC_OK) {
-        return cannot("open", disk, e);
+        return fail_qemu_img("open", disk, e);
     }
     return known ? RC_OK : err_set(e, RC_FAILED, "qemu-img did not report the size of '%s'", disk);
 }
@@ -124,7 +124,7 @@ xmlNode *target_describe(const char *disk, struct slice part, struct err *e)
     const struct target_driver *driver = target_driver(disk);
     xmlNode *n = xmlNewNode(NULL, X("disk")), *source = xmlNewChild(n, NULL, X("source"), NULL);
     int rc = source == NULL   ? err_set(e, RC_NO_MEMORY, "out of memory")
-             : driver == NULL ? no_driver(disk, e)
+             : driver == NULL ? fail_no_driver(disk, e)
                               : driver->describe(disk, source, e);
 
     if (rc != RC_OK || driver == NULL) {
@@ -146,7 +146,7 @@ xmlNode *target_describe(const char *disk, struct slice part, struct err *e)
 
 int target_activate(const char *disk, bool *activated, struct err *e)
 {
-    *activated = lvm_volume_is(disk) && access(disk, F_OK) != 0;
+    *activated = lvm_is_volume_path(disk) && access(disk, F_OK) != 0;
     if (*activated && lvm_volume_activate(disk, true, e) != RC_OK) {
         *activated = false;
         err_wrap(e, "'%s' does not exist on this host, and cannot be activated as a logical volume", disk);
@@ -216,7 +216,7 @@ static int zero_edges(const char *disk, uint64_t size, bool write, struct err *e
         return RC_REFUSED;
     }
     if (status != 0) {
-        return cannot(write ? "write" : "read", disk, e);
+        return fail_qemu_img(write ? "write" : "read", disk, e);
     }
     *e = (struct err)ERR_INIT;
     return RC_OK;
@@ -249,7 +249,7 @@ static int check_size(const char *disk, uint64_t bytes, uint64_t *size, struct e
 }
 
 /* Checks a named target's users, identity and size, but not its contents. */
-static int check_named(const char *disk, uint64_t bytes, uint64_t *size, uint64_t *id, struct err *e)
+static int check_named_target(const char *disk, uint64_t bytes, uint64_t *size, uint64_t *id, struct err *e)
 {
     const struct target_driver *driver = target_driver(disk);
     char identity[DISK_ID_SIZE] = "";
@@ -257,7 +257,7 @@ static int check_named(const char *disk, uint64_t bytes, uint64_t *size, uint64_
     int rc;
 
     if (driver == NULL || driver->check == NULL) {
-        return no_driver(disk, e);
+        return fail_no_driver(disk, e);
     }
     rc = check_users(driver, disk, e);
     rc = rc == RC_OK ? driver->check(disk, identity, e) : rc;
@@ -265,13 +265,13 @@ static int check_named(const char *disk, uint64_t bytes, uint64_t *size, uint64_
     return rc == RC_OK ? check_size(disk, bytes, size, e) : rc;
 }
 
-static int prepare_named(const char *disk, uint64_t bytes, struct err *e)
+static int prepare_named_target(const char *disk, uint64_t bytes, struct err *e)
 {
     uint64_t size = 0, id = 0;
     bool activated;
     int rc = target_activate(disk, &activated, e);
 
-    rc = rc == RC_OK ? check_named(disk, bytes, &size, &id, e) : rc;
+    rc = rc == RC_OK ? check_named_target(disk, bytes, &size, &id, e) : rc;
     rc = rc == RC_OK ? zero_edges(disk, size, was_checked(id), e) : rc; /* erases this VM's partial copy */
     target_deactivate(disk, activated);
     if (rc == RC_OK) {
@@ -293,9 +293,9 @@ int target_prepare(const char *disk, uint64_t bytes, uint64_t data, struct err *
     }
     xmlFreeNode(described);
     if (disk_is_named_target(disk)) {
-        return prepare_named(disk, bytes, e);
+        return prepare_named_target(disk, bytes, e);
     }
-    rc = driver->create != NULL ? driver->create(disk, bytes, data, e) : no_driver(disk, e);
+    rc = driver->create != NULL ? driver->create(disk, bytes, data, e) : fail_no_driver(disk, e);
     if (rc == RC_OK) {
         ocf_say("made: %s: %" PRIu64 " bytes", disk, bytes);
     }
@@ -306,7 +306,7 @@ int target_open(const char *disk, uint64_t bytes, struct slice *part, struct err
 {
     bool named = disk_is_named_target(disk);
     uint64_t size = 0, id = 0;
-    int rc = named ? check_named(disk, bytes, &size, &id, e) : check_size(disk, bytes, &size, e);
+    int rc = named ? check_named_target(disk, bytes, &size, &id, e) : check_size(disk, bytes, &size, e);
 
     if (rc == RC_OK && named && *ocf_get("checked") != '\0' && !was_checked(id)) {
         rc = err_set(e, RC_REFUSED, "'%s' on this host is not the disk that was checked for the copy (D1)",

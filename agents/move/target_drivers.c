@@ -51,12 +51,12 @@ static void file_locate(const char *disk, json_object *options)
 static int device_create(const char *disk, uint64_t bytes, uint64_t data, struct err *e)
 {
     (void)data;
-    return lvm_volume_make(disk, vm.uuid, bytes, e);
+    return lvm_volume_create(disk, vm.uuid, bytes, e);
 }
 
 static int device_remove(const char *disk, struct err *e)
 {
-    int rc = lvm_volume_is(disk) ? lvm_volume_remove(disk, vm.uuid, e) : RC_NOT_FOUND;
+    int rc = lvm_is_volume_path(disk) ? lvm_volume_remove(disk, vm.uuid, e) : RC_NOT_FOUND;
 
     /* /dev/NAME may be a directory of LUNs. LVM then fails, and a retry would not help. */
     if ((rc == RC_FAILED || rc == RC_NOT_FOUND) && !disk_name_is_generated(disk)) {
@@ -105,7 +105,7 @@ static int device_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
 
 /* Returns true if the disk ID `part` equals `whole` or is a partition of it. A partition's ID is its LUN's
  * ID followed by " part N". */
-static bool contains(const char *whole, const char *part)
+static bool disk_id_contains(const char *whole, const char *part)
 {
     size_t len = strlen(whole);
 
@@ -122,7 +122,7 @@ static bool device_is_alias(const char *disk, const char *other)
     }
     return a.st_rdev == b.st_rdev ||
            (disk_id("/sys", a.st_rdev, ours) && disk_id("/sys", b.st_rdev, theirs) &&
-            (contains(ours, theirs) || contains(theirs, ours)));
+            (disk_id_contains(ours, theirs) || disk_id_contains(theirs, ours)));
 }
 
 static int device_describe(const char *disk, xmlNode *source, struct err *e)
@@ -152,7 +152,7 @@ static int server_describe(const char *disk, xmlNode *source, struct err *e)
     xmlNode *host = xmlNewChild(source, NULL, X("host"), NULL);
     struct net_disk d;
 
-    if (!net_disk_read(disk, &d)) {
+    if (!net_disk_parse(disk, &d)) {
         return err_set(e, RC_BAD_INPUT, "'%s' is not a valid network disk", disk);
     }
     (void)xmlSetProp(source, X("protocol"), X(d.protocol));
@@ -188,7 +188,7 @@ static bool server_is_alias(const char *disk, const char *other)
 {
     struct net_disk a, b;
 
-    return net_disk_read(disk, &a) && net_disk_read(other, &b) && strcmp(a.protocol, b.protocol) == 0 &&
+    return net_disk_parse(disk, &a) && net_disk_parse(other, &b) && strcmp(a.protocol, b.protocol) == 0 &&
            strcmp(a.name, b.name) == 0 &&
            (strcmp(a.protocol, "iscsi") == 0 ||
             (strcmp(a.port, b.port) == 0 && is_same_host(a.host, b.host)));
@@ -198,7 +198,7 @@ static void nbd_locate(const char *disk, json_object *options)
 {
     struct net_disk d;
 
-    if (net_disk_read(disk, &d)) {
+    if (net_disk_parse(disk, &d)) {
         set_option(options, "driver", "nbd");
         set_option(options, "server.type", "inet");
         set_option(options, "server.host", d.host);
@@ -224,7 +224,7 @@ static void iscsi_locate(const char *disk, json_object *options)
     char text[NET_DISK_SIZE + 16];
     struct net_disk d;
 
-    if (net_disk_read(disk, &d) && strchr(d.name, '/') != NULL) {
+    if (net_disk_parse(disk, &d) && strchr(d.name, '/') != NULL) {
         set_option(options, "driver", "iscsi");
         set_option(options, "transport", "tcp");
         (void)snprintf(text, sizeof text, strchr(d.host, ':') != NULL ? "[%s]:%s" : "%s:%s", d.host, d.port);
@@ -260,7 +260,7 @@ static void find_secret(const char *disk, char uuid[VIR_UUID_STRING_BUFLEN])
 
 /* Gets the Ceph user from a libvirt secret, because the volume names only the secret. By convention, the
  * secret's usage name is "client.NAME". */
-static int secret_user(const char *uuid, char user[USER_SIZE], struct err *e)
+static int ceph_user_from_secret(const char *uuid, char user[USER_SIZE], struct err *e)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
     int rc = virt_open(ocf_get("hypervisor"), false, &conn, e);
@@ -284,13 +284,13 @@ static int secret_user(const char *uuid, char user[USER_SIZE], struct err *e)
 
 /* Chooses the Ceph user for Ceph's and QEMU's tools, which cannot read libvirt's secret. Uses the secret's
  * user if this host has that keyring, and otherwise "admin". */
-static void tool_user(const char *disk, char user[USER_SIZE])
+static void ceph_user_for_tools(const char *disk, char user[USER_SIZE])
 {
     char uuid[VIR_UUID_STRING_BUFLEN], keyring[USER_SIZE + 40];
     struct err ignored = ERR_INIT;
 
     find_secret(disk, uuid);
-    if (uuid[0] != '\0' && secret_user(uuid, user, &ignored) == RC_OK) {
+    if (uuid[0] != '\0' && ceph_user_from_secret(uuid, user, &ignored) == RC_OK) {
         (void)snprintf(keyring, sizeof keyring, "/etc/ceph/ceph.client.%s.keyring", user);
         if (access(keyring, R_OK) == 0) {
             return;
@@ -308,7 +308,7 @@ static int check_pool_space(const char *disk, const char *user, uint64_t data, s
     AUTO_JSON json_object *df = NULL;
     json_object *pools;
     char pool[NET_DISK_SIZE];
-    int rc = program_read(args, &out, NULL);
+    int rc = program_capture_output(args, &out, NULL);
 
     buf_u8(&out, 0);
     df = rc == RC_OK && !out.failed ? json_tokener_parse((const char *)out.data) : NULL;
@@ -341,7 +341,7 @@ static int rbd_create(const char *disk, uint64_t bytes, uint64_t data, struct er
                                 "--",  disk + strlen(RBD), NULL};
     int rc;
 
-    tool_user(disk, user);
+    ceph_user_for_tools(disk, user);
     (void)snprintf(size, sizeof size, "%" PRIu64 "B", bytes);
     rc = check_pool_space(disk, user, data, e);
     if (rc == RC_OK && (rc = program_run_within(args, CREATE_S, e)) != RC_OK) {
@@ -361,7 +361,7 @@ static int rbd_remove(const char *disk, struct err *e)
     if (!disk_name_is_generated(disk) || strstr(disk, vm.uuid) == NULL) {
         return err_set(e, RC_REFUSED, "the cluster deletes only Ceph images that it created for this VM");
     }
-    tool_user(disk, user);
+    ceph_user_for_tools(disk, user);
     status = program_status(args, environ, e); /* rbd exits with an errno */
     if (status == EBUSY) {
         return err_set(e, RC_BUSY, "a Ceph client still has the image open");
@@ -380,7 +380,7 @@ static int rbd_remove(const char *disk, struct err *e)
 
 static int rbd_check(const char *disk, char id[DISK_ID_SIZE], struct err *e)
 {
-    return ceph_cluster(CEPH_CONF, id, DISK_ID_SIZE)
+    return ceph_cluster_id(CEPH_CONF, id, DISK_ID_SIZE)
                ? RC_OK
                : err_set(e, RC_NOT_FOUND, "cannot open '%s': " CEPH_CONF " names no Ceph cluster", disk);
 }
@@ -399,7 +399,7 @@ static int rbd_describe(const char *disk, xmlNode *source, struct err *e)
     if (uuid[0] == '\0') {
         return RC_OK;
     }
-    if (secret_user(uuid, user, e) != RC_OK) {
+    if (ceph_user_from_secret(uuid, user, e) != RC_OK) {
         return e->rc;
     }
     auth = xmlNewChild(source, NULL, X("auth"), NULL);
@@ -415,7 +415,7 @@ static void rbd_locate(const char *disk, json_object *options)
     char name[NET_DISK_SIZE], user[USER_SIZE], *rest = name;
 
     (void)snprintf(name, sizeof name, "%s", disk + strlen(RBD));
-    tool_user(disk, user);
+    ceph_user_for_tools(disk, user);
     set_option(options, "driver", "rbd");
     set_option(options, "user", user);
     set_option(options, "pool", strsep(&rest, "/"));

@@ -7,14 +7,14 @@
 #include "common/rc.h"
 #include "base/virt.h"
 
-#define MIB         (1024ull * 1024)
-#define SLOW_LINE   (40 * MIB)   /* about what one CPU compresses per second */
-#define WORTH_MS    5000         /* a shorter remaining time is not worth a restart */
-#define LARGE       (4096 * MIB) /* below this size, parallel streams are slower */
-#define STREAMS     4
-#define CACHE       (256 * MIB) /* xbzrle's cache of sent pages */
-#define PACK_LEVEL  1
-#define PACK_THREAD 4
+#define MIB            (1024ull * 1024)
+#define SLOW_LINK_RATE (40 * MIB)   /* about what one CPU compresses per second */
+#define WORTH_MS       5000         /* a shorter remaining time is not worth a restart */
+#define LARGE          (4096 * MIB) /* below this size, parallel streams are slower */
+#define STREAMS        4
+#define CACHE          (256 * MIB) /* xbzrle's cache of sent pages */
+#define PACK_LEVEL     1
+#define PACK_THREAD    4
 
 /* ---- encryption ---- */
 
@@ -35,12 +35,12 @@ static int find_word(const char *const *words, int n, const char *word)
     return i;
 }
 
-enum channel channel_from(const char *word)
+enum channel channel_parse(const char *word)
 {
     return (enum channel)find_word(channel_words, CHANNEL_COUNT, word);
 }
 
-static bool is_by(const char *uri, const char *protocol)
+static bool uri_uses_transport(const char *uri, const char *protocol)
 {
     const char *plus = strchr(uri, '+');
 
@@ -61,8 +61,8 @@ int channel_routes(enum channel c, bool has_certificate, bool has_addresses, con
                    bool *other, struct err *e)
 {
     *tls = c != CHANNEL_SSH && has_certificate && has_addresses;
-    *other = c != CHANNEL_TLS || is_by(uri, "tls");
-    if (c == CHANNEL_SSH && !is_by(uri, "ssh")) {
+    *other = c != CHANNEL_TLS || uri_uses_transport(uri, "tls");
+    if (c == CHANNEL_SSH && !uri_uses_transport(uri, "ssh")) {
         return refuse_uri(uri, "ssh", e);
     }
     if (*tls || *other) {
@@ -78,9 +78,10 @@ int channel_routes(enum channel c, bool has_certificate, bool has_addresses, con
     return RC_REFUSED;
 }
 
-void channel_set(enum channel c, struct route *route)
+void channel_apply_to_route(enum channel c, struct route *route)
 {
-    route->tls = c != CHANNEL_PLAIN && (route->tls || (c == CHANNEL_TLS && is_by(route->uri, "tls")));
+    route->tls =
+        c != CHANNEL_PLAIN && (route->tls || (c == CHANNEL_TLS && uri_uses_transport(route->uri, "tls")));
     route->tunnelled = c == CHANNEL_SSH;
 }
 
@@ -104,7 +105,7 @@ int channel_check(enum channel c, bool rdma, bool parallel, struct err *e)
     return RC_OK;
 }
 
-const char *channel_taken(const struct route *route, bool rdma)
+const char *channel_used_name(const struct route *route, bool rdma)
 {
     return route->tunnelled ? "ssh" : route->tls && !rdma ? "tls" : "plain";
 }
@@ -117,14 +118,14 @@ static const char *const transport_words[] = {
 #undef X
 };
 
-enum transport transport_from(const char *word)
+enum transport transport_parse(const char *word)
 {
     return (enum transport)find_word(transport_words, TRANSPORT_COUNT, word);
 }
 
-bool transport_should_pack(unsigned long long line, unsigned long long left_ms)
+bool transport_should_compress(unsigned long long link_rate, unsigned long long left_ms)
 {
-    return line < SLOW_LINE && left_ms > WORTH_MS;
+    return link_rate < SLOW_LINK_RATE && left_ms > WORTH_MS;
 }
 
 enum transport transport_choose(const struct transport_facts *f)
@@ -182,7 +183,7 @@ int transport_check_rdma(virDomainPtr dom, const char *there, struct err *e)
 
 /* ---- libvirt's flags and parameters ---- */
 
-enum method method_of(enum transport t)
+enum method method_for_transport(enum transport t)
 {
     return t == TRANSPORT_COMPRESSED ? METHOD_XBZRLE
            : t == TRANSPORT_RDMA     ? METHOD_RDMA
@@ -200,17 +201,17 @@ enum method method_next(enum method m, const struct method_facts *f)
     if (m == METHOD_MT && f->streams) {
         return METHOD_ZSTD;
     }
-    return method_packs(m) ? METHOD_XBZRLE : METHOD_SINGLE;
+    return method_compresses_all(m) ? METHOD_XBZRLE : METHOD_SINGLE;
 }
 
-bool method_packs(enum method m)
+bool method_compresses_all(enum method m)
 {
     return m == METHOD_MT || m == METHOD_ZSTD;
 }
 
 bool method_compresses(enum method m)
 {
-    return method_packs(m) || m == METHOD_XBZRLE;
+    return method_compresses_all(m) || m == METHOD_XBZRLE;
 }
 
 bool method_is_parallel(enum method m)
@@ -232,7 +233,7 @@ const char *method_text(enum method m)
     return texts[m];
 }
 
-bool method_is_refusal(int code, const char *message)
+bool method_error_is_unsupported(int code, const char *message)
 {
     /* QEMU's refusals have no error code of their own, so match its command names, which are never
      * translated. */
@@ -261,7 +262,7 @@ static int add_compression(enum method m, virTypedParameterPtr *params, int *n, 
                    : rc;
 }
 
-int method_add(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n, int *max)
+int method_add_params(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n, int *max)
 {
     int rc = 0;
 

@@ -37,7 +37,7 @@ enum channel {
 #define CHANNEL_ANY   "clusterctl option set migration_transport=auto"
 
 /* Parses a value of the option. Returns CHANNEL_COUNT if it is invalid. */
-enum channel channel_from(const char *word);
+enum channel channel_parse(const char *word);
 
 /*
  * Decides which routes to try. Sets *tls for TLS to the other host's addresses, which needs a local
@@ -48,14 +48,14 @@ int channel_routes(enum channel c, bool has_certificate, bool has_addresses, con
                    bool *other, struct err *e);
 
 /* Sets the route's `tls` and `tunnelled` fields as the channel requires. */
-void channel_set(enum channel c, struct route *route);
+void channel_apply_to_route(enum channel c, struct route *route);
 
 /* Checks that the channel allows RDMA or parallel streams, if requested. Returns RC_OK, or RC_REFUSED with
  * a hint in e. */
 int channel_check(enum channel c, bool rdma, bool parallel, struct err *e);
 
 /* Returns the transport that the memory actually used: "tls", "plain" or "ssh". */
-const char *channel_taken(const struct route *route, bool rdma);
+const char *channel_used_name(const struct route *route, bool rdma);
 
 /* ---- the option migration_method ---- */
 
@@ -78,7 +78,7 @@ enum transport {
 #define TRANSPORT_WORDS "auto, single, parallel, compressed or rdma"
 
 /* Parses a value of the option. Returns TRANSPORT_COUNT if it is invalid. */
-enum transport transport_from(const char *word);
+enum transport transport_parse(const char *word);
 
 /* The inputs from which transport_choose() resolves `auto`. */
 struct transport_facts {
@@ -89,10 +89,10 @@ struct transport_facts {
 enum transport transport_choose(const struct transport_facts *f);
 
 /*
- * Returns true if restarting the migration with all memory compressed is worthwhile. line is the link's
- * rate in bytes per second, and left_ms is the estimated remaining time.
+ * Returns true if restarting the migration with all memory compressed is worthwhile. link_rate is in
+ * bytes per second, and left_ms is the estimated remaining time.
  */
-bool transport_should_pack(unsigned long long line, unsigned long long left_ms);
+bool transport_should_compress(unsigned long long link_rate, unsigned long long left_ms);
 
 /* Checks that both hosts have an RDMA device and that the VM has a memory hard limit. `there` is the
  * target's libvirt URI. On failure, e says what is missing. */
@@ -117,22 +117,23 @@ struct method_facts {
 };
 
 /* Returns the method for a transport other than `auto`. */
-enum method method_of(enum transport t);
-/* Returns the best method for a slow link. It does not always compress all memory: see method_packs(). */
+enum method method_for_transport(enum transport t);
+/* Returns the best method for a slow link. It does not always compress all memory: see
+ * method_compresses_all(). */
 enum method method_for_slow_link(const struct method_facts *f);
 /* Returns the method to try when m is refused. METHOD_SINGLE is the last resort. */
 enum method method_next(enum method m, const struct method_facts *f);
 /* Returns true if the method compresses all memory, not only resent pages. */
-bool method_packs(enum method m);
+bool method_compresses_all(enum method m);
 /* Returns true if the method uses any compression, including xbzrle. */
 bool method_compresses(enum method m);
 bool method_is_parallel(enum method m);
 /* Returns the method's description for messages, such as "zstd compression". */
 const char *method_text(enum method m);
 /* Returns true if libvirt's error means that libvirt or QEMU, on either host, does not support an option. */
-bool method_is_refusal(int code, const char *message);
+bool method_error_is_unsupported(int code, const char *message);
 
 /* Adds the method's flags and parameters for libvirt. Returns 0, or -1 if out of memory. */
-int method_add(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n, int *max);
+int method_add_params(enum method m, unsigned *flags, virTypedParameterPtr *params, int *n, int *max);
 
 #endif

@@ -23,7 +23,7 @@
 #include "move/growing.h"
 
 #define X(s)      ((const xmlChar *)(s))
-#define LOOK_MS   10
+#define POLL_MS   10
 #define PAUSE_MS  100   /* initial downtime limit */
 #define SLOWER_MS 10000 /* double the downtime limit after this long */
 #define PAUSE_MAX 1000
@@ -84,7 +84,7 @@ int warm_check(const struct domain *live, struct err *e)
 
 /* ---- reporting progress to the target ---- */
 
-static bool add(uint64_t upto)
+static bool checksum_up_to(uint64_t upto)
 {
     while (t.g.bytes < upto) {
         uint64_t left = upto - t.g.bytes;
@@ -94,7 +94,7 @@ static bool add(uint64_t upto)
             return false;
         }
         if (t.g.bytes == 0) {
-            if (n < GROWING_BLOCK || !growing_finish_head(t.chunk, (size_t)n)) {
+            if (n < GROWING_BLOCK || !growing_mark_header_complete(t.chunk, (size_t)n)) {
                 return false;
             }
             memcpy(t.head, t.chunk, sizeof t.head);
@@ -102,13 +102,13 @@ static bool add(uint64_t upto)
         growing_sum_add(t.sum, t.chunk, (size_t)n);
         t.g.bytes += (uint64_t)n;
     }
-    t.g.sum = growing_sum_now(t.sum);
+    t.g.sum = growing_sum_digest(t.sum);
     return true;
 }
 
 /* Syncs the file and adds its new data to the checksum. Unless `whole` is set, holds back the last
  * GROWING_HELD bytes. Returns false on failure. */
-static bool look(bool whole)
+static bool sync_and_checksum(bool whole)
 {
     uint64_t upto;
     struct stat st;
@@ -126,23 +126,23 @@ static bool look(bool whole)
     upto = whole                    ? t.seen
            : t.seen <= GROWING_HELD ? 0
                                     : (t.seen - GROWING_HELD) / GROWING_BLOCK * GROWING_BLOCK;
-    return upto <= t.g.bytes ? upto == t.g.bytes || !whole : add(upto);
+    return upto <= t.g.bytes ? upto == t.g.bytes || !whole : checksum_up_to(upto);
 }
 
-static void say(enum growing_is is)
+static void write_progress(enum growing_status is)
 {
     struct err e = ERR_INIT;
 
     t.g.is = is;
     t.g.beat++;
-    if (growing_tell(t.told, &t.g, &e) != RC_OK) {
+    if (growing_write_progress(t.told, &t.g, &e) != RC_OK) {
         t.failed = true;
     }
 }
 
 /* Makes the save finish even if the guest dirties memory faster than the storage writes it: raises the
  * downtime limit, and finally pauses the guest. */
-static void bring_to_end(void)
+static void force_convergence(void)
 {
     long now = ocf_now_ms();
 
@@ -155,7 +155,7 @@ static void bring_to_end(void)
     }
 }
 
-static int on_change(virConnectPtr conn, virDomainPtr dom, int event, int detail, void *arg)
+static int on_lifecycle_event(virConnectPtr conn, virDomainPtr dom, int event, int detail, void *arg)
 {
     (void)conn;
     (void)dom;
@@ -183,15 +183,15 @@ static void connect_threads(virDomainPtr dom)
     (void)virt_run_events();
     t.beside = virt_beside(dom);
     t.undefined = virt_beside(dom);
-    (void)virConnectDomainEventRegisterAny(virDomainGetConnect(t.beside), t.beside,
-                                           VIR_DOMAIN_EVENT_ID_LIFECYCLE,
-                                           VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_change), NULL, NULL);
+    (void)virConnectDomainEventRegisterAny(
+        virDomainGetConnect(t.beside), t.beside, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
+        VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_lifecycle_event), NULL, NULL);
     (void)virConnectDomainEventRegisterAny(
         virDomainGetConnect(t.beside), t.beside, VIR_DOMAIN_EVENT_ID_MIGRATION_ITERATION,
         VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))on_iteration), NULL, NULL);
 }
 
-static void end_slowing(void)
+static void remove_speed_limit(void)
 {
     t.slow = t.slow && virDomainMigrateSetMaxSpeed(t.beside, UNLIMITED_MIB_S, 0) < 0;
 }
@@ -201,9 +201,9 @@ static void end_slowing(void)
  * QEMU, and waits for it while paused. The limit is set only after the copy has begun, because libvirt
  * clears any earlier limit.
  */
-static void pace_for_target(void)
+static void throttle_until_target_ready(void)
 {
-    enum growing_is reply;
+    enum growing_status reply;
 
     if (!t.replied && growing_read_reply(t.told, t.g.tag, &reply)) {
         t.replied = true;
@@ -211,7 +211,7 @@ static void pace_for_target(void)
     }
     if (t.replied || t.failed || t.stopped != 0 ||
         (t.slowed_at != 0 && ocf_now_ms() - t.slowed_at > SLOW_MAX_MS)) {
-        end_slowing();
+        remove_speed_limit();
     } else if (t.copying && t.slowed_at == 0) {
         t.slowed_at = ocf_now_ms();
         t.slow = virDomainMigrateSetMaxSpeed(t.beside, SLOW_MIB_S, 0) == 0;
@@ -235,45 +235,46 @@ static bool await_completion(int ms)
 
 /* Completes the checksum of the finished file. The checksum is valid only if the header, which libvirt
  * rewrites at the end, matches the one that was checksummed. */
-static void sum_up(void)
+static void finish_checksum(void)
 {
     uint8_t head[GROWING_BLOCK];
 
-    t.w->summed = !t.failed && look(true) && pread(t.file, head, sizeof head, 0) == (ssize_t)sizeof head &&
+    t.w->summed = !t.failed && sync_and_checksum(true) &&
+                  pread(t.file, head, sizeof head, 0) == (ssize_t)sizeof head &&
                   memcmp(head, t.head, sizeof head) == 0;
     t.w->bytes = t.g.bytes;
     t.w->sum = t.g.sum;
 }
 
-static void *tell(void *unused)
+static void *progress_thread(void *unused)
 {
     uint64_t before = 0;
 
     while (!t.ended) {
-        pace_for_target();
-        if (!t.failed && !look(false)) {
+        throttle_until_target_ready();
+        if (!t.failed && !sync_and_checksum(false)) {
             t.failed = true;
-            say(GROWING_GIVEN_UP);
+            write_progress(GROWING_GIVEN_UP);
         }
         t.begun = t.begun || t.file >= 0;
         if (!t.failed) {
-            say(GROWING_ON);
+            write_progress(GROWING_ON);
         }
-        bring_to_end();
-        if (await_completion(t.seen == before ? LOOK_MS : 0) && t.target_loads && !t.failed) {
-            sum_up();
+        force_convergence();
+        if (await_completion(t.seen == before ? POLL_MS : 0) && t.target_loads && !t.failed) {
+            finish_checksum();
             t.w->saved();
             return unused;
         }
         before = t.seen;
     }
-    end_slowing();
+    remove_speed_limit();
     return unused;
 }
 
 /* ---- libvirt calls ---- */
 
-static int snapshot(void *unused)
+static int take_memory_snapshot(void *unused)
 {
     virDomainSnapshotPtr s =
         virDomainSnapshotCreateXML(t.dom, t.xml,
@@ -293,18 +294,18 @@ static int snapshot(void *unused)
  * A thread that removes the temporary definition (S1). libvirt queues the call until the snapshot ends,
  * and then runs it even if the caller has died. The call times out after 30 s, so it is repeated.
  */
-static void *undefine(void *unused)
+static void *undefine_thread(void *unused)
 {
     while (!t.begun && !t.ended) {
-        ocf_sleep_ms(LOOK_MS);
+        ocf_sleep_ms(POLL_MS);
     }
     while (virDomainUndefineFlags(t.undefined, UNDEFINE) < 0 && !t.ended) {
-        ocf_sleep_ms(LOOK_MS);
+        ocf_sleep_ms(POLL_MS);
     }
     return unused;
 }
 
-static int define(void)
+static int define_temporarily(void)
 {
     AUTO_FREE char *xml = virDomainGetXMLDesc(t.dom, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
     AUTO_DOMAIN virDomainPtr defined =
@@ -340,14 +341,14 @@ static char *snapshot_xml(const struct domain *live, const char *file)
     return text != NULL ? strdup((const char *)text) : NULL;
 }
 
-static bool begin(const struct domain *live)
+static bool prepare_warm_save(const struct domain *live)
 {
     t.xml = snapshot_xml(live, t.w->file);
     t.sum = growing_sum_new();
     t.chunk = aligned_alloc(GROWING_BLOCK, GROWING_CHUNK);
     (void)snprintf(t.w->why, sizeof t.w->why, "%s",
                    t.told < 0 ? "the volume does not support direct I/O" : "out of memory");
-    return t.told >= 0 && t.xml != NULL && t.sum != NULL && t.chunk != NULL && define() == 0;
+    return t.told >= 0 && t.xml != NULL && t.sum != NULL && t.chunk != NULL && define_temporarily() == 0;
 }
 
 enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm *w)
@@ -361,7 +362,7 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
     t.w = w;
     t.began = ocf_now_ms();
     t.pause_ms = PAUSE_MS;
-    if (!begin(live)) {
+    if (!prepare_warm_save(live)) {
         return JOB_FAILED;
     }
     connect_threads(dom);
@@ -371,11 +372,11 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
         t.qemu = bounded_pidfd(qemu_find(vm.uuid));
     }
     (void)virDomainMigrateSetMaxDowntime(dom, PAUSE_MS, 0);
-    told = pthread_create(&teller, NULL, tell, NULL) == 0;
-    undefined = pthread_create(&undefiner, NULL, undefine, NULL) == 0;
+    told = pthread_create(&teller, NULL, progress_thread, NULL) == 0;
+    undefined = pthread_create(&undefiner, NULL, undefine_thread, NULL) == 0;
     (void)snprintf(w->why, sizeof w->why, "cannot start a thread");
     if (told && undefined) {
-        end = job_run(dom, snapshot, NULL, w->until, &remaining);
+        end = job_run(dom, take_memory_snapshot, NULL, w->until, &remaining);
     }
     t.ended = true;
     if (told) {
@@ -392,14 +393,14 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
     cleanup_close(&t.qemu);
     w->stopped = t.stopped;
     if (end == JOB_DONE && !w->summed) {
-        sum_up();
+        finish_checksum();
     } else if (end != JOB_DONE && t.suspended) {
         (void)virDomainResume(dom); /* undo our pause, which would look like an operator's */
     }
     return end;
 }
 
-void warm_tell(const char *told, enum growing_is is, const struct state *st)
+void warm_write_status(const char *told, enum growing_status is, const struct state *st)
 {
     struct err e = ERR_INIT;
 
@@ -408,9 +409,9 @@ void warm_tell(const char *told, enum growing_is is, const struct state *st)
         t.g.bytes = st->bytes;
         t.g.sum = st->checksum;
     }
-    t.told = t.told < 0 ? growing_create(told, &e) : t.told;
+    t.told = t.told < 0 ? growing_create_progress_file(told, &e) : t.told;
     if (t.told >= 0) {
-        say(is);
+        write_progress(is);
     }
     if (t.told >= 0 && is != GROWING_ON) {
         (void)close(t.told);

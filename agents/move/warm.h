@@ -51,6 +51,6 @@ enum job_end warm_save(virDomainPtr dom, const struct domain *live, struct warm 
  * - GROWING_WHOLE: the state st is complete and has its final name;
  * - GROWING_GIVEN_UP: there is no live save, and the target must discard what it has loaded.
  */
-void warm_tell(const char *told, enum growing_is is, const struct state *st);
+void warm_write_status(const char *told, enum growing_status is, const struct state *st);
 
 #endif

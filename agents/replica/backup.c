@@ -43,7 +43,7 @@
 
 /* ---- the interface of send.h, implemented on the backup directory ---- */
 
-#define PIECE (4u << 20)
+#define COPY_CHUNK (4u << 20)
 
 int backup_open(const struct sender *s, bool make, struct store *store, struct err *e)
 {
@@ -56,7 +56,7 @@ int backup_open(const struct sender *s, bool make, struct store *store, struct e
     return rc;
 }
 
-int send_state(struct sender *s, struct sent *out, struct err *e)
+int send_state(struct sender *s, struct replica_state *out, struct err *e)
 {
     CLEANUP(store_close) struct store store = STORE_INIT;
     int rc;
@@ -64,25 +64,25 @@ int send_state(struct sender *s, struct sent *out, struct err *e)
     memset(out, 0, sizeof *out);
     rc = backup_open(s, false, &store, e);
     if (rc == RC_OK) {
-        *out = (struct sent){.there = true,
-                             .taken_over = store.state == STORE_TAKEN_OVER,
-                             .newest = store.newest,
-                             .coming = store.coming,
-                             .parts = store.parts};
+        *out = (struct replica_state){.there = true,
+                                      .taken_over = store.state == STORE_TAKEN_OVER,
+                                      .newest = store.newest,
+                                      .coming = store.coming,
+                                      .parts = store.parts};
     }
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
 /* Copies the delta file to `path`, resuming at offset `at`. */
-static int copy_rest(const struct sender *s, int from, const char *path, uint64_t at, uint64_t size,
-                     struct err *e)
+static int copy_remaining_bytes(const struct sender *s, int from, const char *path, uint64_t at,
+                                uint64_t size, struct err *e)
 {
     AUTO_CLOSE int to = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     off_t next = (off_t)at;
     ssize_t n = 1;
 
     if (to >= 0 && lseek(to, next, SEEK_SET) == next) {
-        while ((uint64_t)next < size && (n = sendfile(to, from, &next, PIECE)) > 0) {
+        while ((uint64_t)next < size && (n = sendfile(to, from, &next, COPY_CHUNK)) > 0) {
             s->alive();
         }
     }
@@ -109,10 +109,10 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     }
     rc = store_offer(&store, head->point, head->base, head->part, (uint64_t)size, path, &at, e);
     if (rc == RC_OK && at < (uint64_t)size) {
-        rc = copy_rest(s, fd, path, at, (uint64_t)size, e);
+        rc = copy_remaining_bytes(s, fd, path, at, (uint64_t)size, e);
     }
-    rc = rc == RC_OK ? store_take(&store, head->point, head->part, e) : rc;
-    if (rc == RC_OK && store_is_due(&store)) {
+    rc = rc == RC_OK ? store_commit_delta(&store, head->point, head->part, e) : rc;
+    if (rc == RC_OK && store_is_apply_due(&store)) {
         rc = store_apply(&store, e);
     }
     return rc;
@@ -135,13 +135,13 @@ int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, stru
 /* ---- progress output ---- */
 
 static struct {
-    struct cycle_news news;
+    struct cycle_status news;
     const char *name;
     bool quiet, drawn;
     int64_t said_ms;
 } now; /* global, because sender.alive() takes no argument */
 
-static void wipe(void)
+static void clear_progress_line(void)
 {
     if (now.drawn) {
         (void)fprintf(stderr, "\r\033[K");
@@ -149,7 +149,7 @@ static void wipe(void)
     now.drawn = false;
 }
 
-static void show(void)
+static void show_progress(void)
 {
     bool bar = isatty(STDERR_FILENO) == 1;
 
@@ -163,9 +163,9 @@ static void show(void)
 }
 
 /* Reports that the VM is busy and pauses before a retry. Returns false once the deadline has passed. */
-static bool waits(const struct err *e, int64_t until, char said[512])
+static bool wait_while_busy(const struct err *e, int64_t until, char said[512])
 {
-    wipe();
+    clear_progress_line();
     if (!now.quiet && strcmp(said, e->msg) != 0) {
         (void)fprintf(stderr, "%s: waiting: %s\n", now.name, e->msg);
         (void)snprintf(said, 512, "%s", e->msg);
@@ -216,7 +216,7 @@ static int check_stayed_off(const struct backup *b, struct err *e)
     return RC_BUSY;
 }
 
-static int read_wish(struct backup *b, struct json_object *request, struct err *e)
+static int parse_backup_request(struct backup *b, struct json_object *request, struct err *e)
 {
     const char *dir = message_text(request, "dir");
     struct stat st;
@@ -226,7 +226,8 @@ static int read_wish(struct backup *b, struct json_object *request, struct err *
     copy_text(b->vm.folder, sizeof b->vm.folder, request, "volume");
     b->vm.points = (uint32_t)message_number(request, "keep");
     b->wait_ms = (int64_t)message_number(request, "wait_ms");
-    b->to = (struct sender){.work = &b->work, .site = &b->site, .vm = &b->vm, .backup = true, .alive = show};
+    b->to = (struct sender){
+        .work = &b->work, .site = &b->site, .vm = &b->vm, .backup = true, .alive = show_progress};
     b->to.definition = message_text(request, "definition");
     b->to.definition = b->to.definition[0] != '\0' ? b->to.definition : NULL;
     now.name = b->vm.name;
@@ -240,12 +241,12 @@ static int read_wish(struct backup *b, struct json_object *request, struct err *
         b->vm.changed = message_number(request, "off_since");
         b->to.stayed_off = stayed_off;
     }
-    return folder_in(dir, b->vm.name, b->vm.uuid, b->site.folder, e);
+    return store_find_dir_in(dir, b->vm.name, b->vm.uuid, b->site.folder, e);
 }
 
 /* Runs the backup cycle, and retries while another operation uses the VM. Any progress restarts the
  * timeout. */
-static int run(struct backup *b, struct err *e)
+static int run_backup_cycle(struct backup *b, struct err *e)
 {
     char said[512] = "";
     int64_t until = monotonic_ms() + b->wait_ms;
@@ -258,11 +259,11 @@ static int run(struct backup *b, struct err *e)
         uint64_t before = now.news.bytes;
 
         *e = (struct err)ERR_INIT;
-        now.news = (struct cycle_news){.may_copy = true};
+        now.news = (struct cycle_status){.may_copy = true};
         rc = cycle_run(&b->to, &now.news, e);
         until = now.news.bytes > before ? monotonic_ms() + b->wait_ms : until;
-    } while (rc == RC_BUSY && check_stayed_off(b, e) == RC_OK && waits(e, until, said));
-    wipe();
+    } while (rc == RC_BUSY && check_stayed_off(b, e) == RC_OK && wait_while_busy(e, until, said));
+    clear_progress_line();
     if (rc == RC_OK && now.news.omitted.rc != RC_OK) {
         (void)fprintf(stderr, "%s: warning: the backup is incomplete: %s\n", now.name, now.news.omitted.msg);
     }
@@ -270,7 +271,7 @@ static int run(struct backup *b, struct err *e)
 }
 
 /* Applies all deltas to the images, so that any program can read them, and removes old recovery points. */
-static int finish(const struct backup *b, struct json_object *result, struct err *e)
+static int finish_backup(const struct backup *b, struct json_object *result, struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = backup_open(&b->to, false, &s, e);
@@ -294,15 +295,16 @@ static int finish(const struct backup *b, struct json_object *result, struct err
     return rc;
 }
 
-int backup_make(struct json_object *request, struct json_object *result, struct err *e)
+int backup_create(struct json_object *request, struct json_object *result, struct err *e)
 {
     struct backup *b = calloc(1, sizeof *b);
-    int rc = b != NULL ? read_wish(b, request, e) : err_set(e, RC_NO_MEMORY, "out of memory"), lock;
+    int rc = b != NULL ? parse_backup_request(b, request, e) : err_set(e, RC_NO_MEMORY, "out of memory"),
+        lock;
 
     if (b != NULL && rc == RC_OK) { /* two backups would disturb each other's change tracking */
         lock = lock_take(LOCKS, b->vm.uuid, b->wait_ms, e);
-        rc = lock >= 0 ? run(b, e) : lock;
-        rc = rc == RC_OK ? finish(b, result, e) : rc;
+        rc = lock >= 0 ? run_backup_cycle(b, e) : lock;
+        rc = rc == RC_OK ? finish_backup(b, result, e) : rc;
         /* Only the current settings are stored, not one set per recovery point. */
         rc = rc == RC_OK ? notes_save_settings(b->site.folder, get_json(request, "settings"), e) : rc;
         if (lock >= 0) {
@@ -316,14 +318,14 @@ int backup_make(struct json_object *request, struct json_object *result, struct 
 /* ---- listing backups ---- */
 
 /* Lists the paths of the disk images of a recovery point, without the firmware state. */
-static struct json_object *images_of(struct store *s, uint64_t point)
+static struct json_object *list_point_images(struct store *s, uint64_t point)
 {
     struct json_object *list = json_object_new_array();
     const struct layer *l = store_layer(s, point);
     char path[STORE_PATH];
 
     for (unsigned i = 0; l != NULL && i < l->disks; i++) {
-        store_image(s, &l->disk[i], path);
+        store_image_path(s, &l->disk[i], path);
         if (firmware_disk_file(l->disk[i].name) == NULL) {
             append_text(list, path);
         }
@@ -347,7 +349,7 @@ static struct json_object *first_disk(const struct store *s)
     return path;
 }
 
-static struct json_object *describe(struct store *s)
+static struct json_object *describe_backup(struct store *s)
 {
     struct json_object *o = json_object_new_object(), *points = json_object_new_array();
 
@@ -361,25 +363,25 @@ static struct json_object *describe(struct store *s)
         put_int(p, "point", (int64_t)s->point[i].point);
         put_int(p, "time_ms", s->point[i].time_ms);
         put_bool(p, "quiesced", s->point[i].quiesced);
-        put_json(p, "images", images_of(s, s->point[i].point));
+        put_json(p, "images", list_point_images(s, s->point[i].point));
         append_json(points, p);
     }
     put_json(o, "points", points);
     return o;
 }
 
-static bool add_folder(struct json_object *list, const char *path, struct err *e)
+static bool add_backup_to_list(struct json_object *list, const char *path, struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
 
-    if (store_look(&s, path, e) != RC_OK) {
+    if (store_open_readonly(&s, path, e) != RC_OK) {
         return false;
     }
-    append_json(list, describe(&s));
+    append_json(list, describe_backup(&s));
     return true;
 }
 
-int backup_look(struct json_object *request, struct json_object *result, struct err *e)
+int backup_list(struct json_object *request, struct json_object *result, struct err *e)
 {
     const char *dir = message_text(request, "dir");
     struct json_object *list = json_object_new_array();
@@ -392,11 +394,11 @@ int backup_look(struct json_object *request, struct json_object *result, struct 
         return err_set(e, errno == ENOENT ? RC_NOT_FOUND : RC_IO, "cannot read '%s': %s", dir,
                        strerror(errno));
     }
-    if (!add_folder(list, dir, NULL)) {
+    if (!add_backup_to_list(list, dir, NULL)) {
         while ((f = readdir(d)) != NULL) {
             if (f->d_name[0] != '.' &&
                 snprintf(path, sizeof path, "%s/%s", dir, f->d_name) < (int)sizeof path) {
-                (void)add_folder(list, path, NULL);
+                (void)add_backup_to_list(list, path, NULL);
             }
         }
     }
@@ -444,7 +446,7 @@ static void set_child(xmlNode *root, const char *name, const char *text)
 }
 
 /* Gives a copy its own identity: sets a new UUID and removes the MAC addresses. */
-static int make_another(struct domain *d, struct err *e)
+static int assign_new_identity(struct domain *d, struct err *e)
 {
     CLEANUP(buf_fini) struct buf uuid = BUF_INIT;
     int rc = files_read("/proc/sys/kernel/random/uuid", 64, &uuid, e);
@@ -458,14 +460,14 @@ static int make_another(struct domain *d, struct err *e)
             strcmp(d->devices[i].kind, "interface") == 0 ? xml_child(d->devices[i].node, "mac", true) : NULL;
 
         if (mac != NULL) {
-            xml_drop(mac);
+            xml_remove_element(mac);
         }
     }
     return rc;
 }
 
 /* Removes the disks that are not in the backup, such as host-local ones, from the definition. */
-static void drop_missing(struct restore *r)
+static void drop_missing_disks(struct restore *r)
 {
     char line[256];
 
@@ -477,7 +479,7 @@ static void drop_missing(struct restore *r)
                            "disk %.64s is not in the backup and was left out of the restored VM\n",
                            k->target);
             buf_raw(&r->said, line, strlen(line));
-            xml_drop(k->node);
+            xml_remove_element(k->node);
         }
     }
 }
@@ -490,7 +492,7 @@ static void drop_credentials(const struct restore *r)
         xmlNode *auth = k->below == 0 && k->writable ? xml_child(k->node, "auth", true) : NULL;
 
         if (auth != NULL) {
-            xml_drop(auth);
+            xml_remove_element(auth);
         }
     }
 }
@@ -508,10 +510,10 @@ static int make_definition(struct restore *r, struct err *e)
         return rc;
     }
     set_child(xmlDocGetRootElement(r->domain.tree), "name", r->name);
-    rc = r->copy ? make_another(&r->domain, e) : RC_OK;
+    rc = r->copy ? assign_new_identity(&r->domain, e) : RC_OK;
     drop_credentials(r);
-    drop_missing(r);
-    firmware_strip(r->domain.tree); /* the firmware state goes next to the new disks */
+    drop_missing_disks(r);
+    firmware_strip_paths(r->domain.tree); /* the firmware state goes next to the new disks */
     if (rc != RC_OK || domain_renew(&r->domain) != RC_OK || getrandom(&to.chance, sizeof to.chance, 0) < 0) {
         return rc != RC_OK ? rc : err_set(e, RC_NO_MEMORY, "out of memory");
     }
@@ -522,7 +524,7 @@ static int make_definition(struct restore *r, struct err *e)
 /* ---- restoring the disks ---- */
 
 /* Adds the size of the image's non-zero data to *bytes. */
-static int measure(const struct placed_disk *image, uint64_t *bytes, struct err *e)
+static int add_data_size(const struct placed_disk *image, uint64_t *bytes, struct err *e)
 {
     struct disk *d = NULL;
     uint64_t len = 0;
@@ -538,14 +540,14 @@ static int measure(const struct placed_disk *image, uint64_t *bytes, struct err 
 }
 
 /* Checks for enough free space, because a full volume would pause the VMs that write to it. */
-static int check_room(const struct restore *r, struct err *e)
+static int check_free_space(const struct restore *r, struct err *e)
 {
     uint64_t bytes = VOLUME_RESERVE, left;
     struct statvfs fs;
     int rc = RC_OK;
 
     for (unsigned i = 0; i < r->images && rc == RC_OK; i++) {
-        rc = measure(&r->image[i], &bytes, e);
+        rc = add_data_size(&r->image[i], &bytes, e);
     }
     if (rc != RC_OK) {
         return rc;
@@ -563,7 +565,7 @@ static int check_room(const struct restore *r, struct err *e)
     return RC_OK;
 }
 
-static int make_folder(const char *file, struct err *e)
+static int make_parent_dirs(const char *file, struct err *e)
 {
     char folder[STORE_PATH];
     int rc;
@@ -578,7 +580,7 @@ static int copy_disk(struct restore *r, const struct domain_disk *k, struct err 
     const struct placed_disk *image = find_image(r, k->target);
     const char *const args[] = {"qemu-img", "convert", "-p",        "-W",    "-f", "qcow2",
                                 "-O",       k->format, image->path, k->file, NULL};
-    int rc = make_folder(k->file, e), fd;
+    int rc = make_parent_dirs(k->file, e), fd;
 
     if (rc != RC_OK) {
         return rc;
@@ -592,13 +594,13 @@ static int copy_disk(struct restore *r, const struct domain_disk *k, struct err 
     if (!r->quiet) {
         (void)fprintf(stderr, "%s: restoring disk %s to '%s'\n", r->name, k->target, k->file);
     }
-    rc = r->quiet || isatty(STDERR_FILENO) != 1 ? program_run(args, e) : program_show(args, e);
+    rc = r->quiet || isatty(STDERR_FILENO) != 1 ? program_run(args, e) : program_run_verbose(args, e);
     return rc == RC_OK ? image_sync(k->file, e) : rc;
 }
 
 static int copy_disks(struct restore *r, struct err *e)
 {
-    int rc = check_room(r, e);
+    int rc = check_free_space(r, e);
 
     for (size_t i = 0; i < r->domain.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *k = &r->domain.disks[i];
@@ -612,16 +614,16 @@ static int copy_disks(struct restore *r, struct err *e)
 
 /* ---- the restore action ---- */
 
-int backup_read(struct store *s, const char *folder, struct err *e)
+int backup_open_for_reading(struct store *s, const char *folder, struct err *e)
 {
     bool sealed = access(folder, W_OK) < 0 && errno == EROFS;
-    int rc = sealed ? store_look(s, folder, e) : store_open(s, folder, false, e);
+    int rc = sealed ? store_open_readonly(s, folder, e) : store_open(s, folder, false, e);
 
     s->each = true; /* any pending deltas are then applied as for a backup */
     return rc;
 }
 
-static int bring(struct restore *r, uint64_t point, struct err *e)
+static int restore_point(struct restore *r, uint64_t point, struct err *e)
 {
     char volume_dir[STORE_PATH];
     int rc = store_images(&r->store, point, r->image, &r->images, &r->xml, e);
@@ -634,12 +636,12 @@ static int bring(struct restore *r, uint64_t point, struct err *e)
     rc = rc == RC_OK ? copy_disks(r, e) : rc;
     if (rc == RC_OK) {
         *strrchr(volume_dir, '/') = '\0';
-        rc = store_firmware(r->image, r->images, &r->domain, volume_dir, e);
+        rc = store_restore_firmware(r->image, r->images, &r->domain, volume_dir, e);
     }
     return rc;
 }
 
-static void drop_files(const struct restore *r)
+static void delete_restored_files(const struct restore *r)
 {
     for (size_t i = 0; i < json_object_array_length(r->files); i++) {
         char path[STORE_PATH];
@@ -651,17 +653,17 @@ static void drop_files(const struct restore *r)
     }
 }
 
-static void on_end(int sig)
+static void ignore_signal(int sig)
 {
     (void)sig;
 }
 
 /* Survives termination signals. They still stop the qemu-img child, and the incomplete files are then
  * deleted. */
-static void outlive_signals(void)
+static void catch_termination_signals(void)
 {
     static const int ends[] = {SIGINT, SIGTERM, SIGHUP};
-    const struct sigaction act = {.sa_handler = on_end, .sa_flags = SA_RESTART};
+    const struct sigaction act = {.sa_handler = ignore_signal, .sa_flags = SA_RESTART};
 
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
         (void)sigaction(ends[i], &act, NULL);
@@ -671,7 +673,7 @@ static void outlive_signals(void)
 int backup_restore(struct json_object *request, struct json_object *result, struct err *e)
 {
     struct restore *r = calloc(1, sizeof *r);
-    int rc = r != NULL ? backup_read(&r->store, message_text(request, "folder"), e)
+    int rc = r != NULL ? backup_open_for_reading(&r->store, message_text(request, "folder"), e)
                        : err_set(e, RC_NO_MEMORY, "out of memory");
 
     if (r != NULL && rc == RC_OK) {
@@ -680,15 +682,15 @@ int backup_restore(struct json_object *request, struct json_object *result, stru
         r->copy = message_flag(request, "copy");
         r->quiet = message_flag(request, "quiet");
         r->files = json_object_new_array();
-        outlive_signals();
-        rc = bring(r, message_number(request, "point"), e);
+        catch_termination_signals();
+        rc = restore_point(r, message_number(request, "point"), e);
         if (rc == RC_OK) {
             put_text(result, "xml", r->domain.xml);
             put_json(result, "settings", notes_read(r->store.folder, NOTES_SETTINGS));
             put_json(result, "said", json_lines(&r->said));
             put_json(result, "files", json_object_get(r->files));
         } else {
-            drop_files(r);
+            delete_restored_files(r);
         }
         json_object_put(r->files);
         domain_fini(&r->domain);

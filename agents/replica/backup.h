@@ -29,10 +29,10 @@
  *
  * The result is {"folder", "time_ms", "quiesced", "copied": the whole disks were read, "points"}.
  */
-int backup_make(struct json_object *request, struct json_object *result, struct err *e);
+int backup_create(struct json_object *request, struct json_object *result, struct err *e);
 /* Lists the backup in the request's "dir", or else all backups in its subdirectories. The result is
  * {"backups": [{"vm", "uuid", "folder", "points": [{"point", "time_ms", "quiesced", "images"}…]}…]}. */
-int backup_look(struct json_object *request, struct json_object *result, struct err *e);
+int backup_list(struct json_object *request, struct json_object *result, struct err *e);
 /*
  * Restores a recovery point to new files. Never overwrites an existing file.
  * - Request: {"folder", "point", "name", "volume": its path, "copy": the original VM still exists,
@@ -44,6 +44,6 @@ int backup_restore(struct json_object *request, struct json_object *result, stru
 /* Opens the store that a backup cycle writes to, which is the directory of s->site. */
 int backup_open(const struct sender *s, bool make, struct store *store, struct err *e);
 /* Opens a backup to read its recovery points. Also works on a read-only file system. */
-int backup_read(struct store *s, const char *folder, struct err *e);
+int backup_open_for_reading(struct store *s, const char *folder, struct err *e);
 
 #endif

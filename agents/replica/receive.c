@@ -45,22 +45,22 @@ struct receiver {
 /* ---- authorization ---- */
 
 /* Finds the peer's site, and refreshes the list periodically so that a removed site loses access. */
-static int look_up(struct receiver *r, struct err *e)
+static int refresh_peer_site(struct receiver *r, struct err *e)
 {
     int rc = RC_OK;
 
     if (r->site == NULL || monotonic_ms() / 1000 - r->asked > FRESH_S) {
-        rc = work_ask(r->daemon, &r->work, e);
+        rc = work_fetch(r->daemon, &r->work, e);
         r->asked = monotonic_ms() / 1000;
-        r->site = rc == RC_OK ? work_peer(&r->work, r->peer) : NULL;
+        r->site = rc == RC_OK ? work_site_by_peer(&r->work, r->peer) : NULL;
     }
     return rc;
 }
 
 /* Pairs a site that presents its secret for the first time. From then on, its CA identifies it. */
-static int pair(struct receiver *r, const char *secret, struct err *e)
+static int pair_site(struct receiver *r, const char *secret, struct err *e)
 {
-    const struct work_site *site = work_secret(&r->work, secret);
+    const struct work_site *site = work_site_by_secret(&r->work, secret);
     struct json_object *args;
     int rc;
 
@@ -71,7 +71,7 @@ static int pair(struct receiver *r, const char *secret, struct err *e)
     put_text(args, "site", site->name);
     put_text(args, "peer", r->peer);
     rc = daemon_command(r->daemon, "replica pair", args, e);
-    return rc == RC_OK ? look_up(r, e) : rc;
+    return rc == RC_OK ? refresh_peer_site(r, e) : rc;
 }
 
 static int check_version(struct json_object *hello, struct err *e)
@@ -94,8 +94,8 @@ static int answer_hello(struct receiver *r, struct err *e)
         rc = err_set(e, RC_BAD_INPUT, "protocol error: the first message must be 'hello'");
     }
     rc = rc == RC_OK ? check_version(hello, e) : rc;
-    rc = rc == RC_OK ? look_up(r, e) : rc;
-    rc = rc == RC_OK && r->site == NULL ? pair(r, message_text(hello, "secret"), e) : rc;
+    rc = rc == RC_OK ? refresh_peer_site(r, e) : rc;
+    rc = rc == RC_OK && r->site == NULL ? pair_site(r, message_text(hello, "secret"), e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
@@ -124,7 +124,7 @@ static int answer_hello(struct receiver *r, struct err *e)
 static int open_store(struct receiver *r, const struct request *q, bool make, struct store *s, struct err *e)
 {
     char folder[4096];
-    int rc = folder_find(r->site->folder, r->site->name, q->name, q->vm, folder, e);
+    int rc = store_find_dir(r->site->folder, r->site->name, q->name, q->vm, folder, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -142,46 +142,46 @@ static int open_store(struct receiver *r, const struct request *q, bool make, st
 
 /* Opens the replica read-only. For a VM that this site has handed over, first prepares the failback from
  * its old data. */
-static int look(struct receiver *r, const struct request *q, struct store *s, struct err *e)
+static int load_replica_state(struct receiver *r, const struct request *q, struct store *s, struct err *e)
 {
     char folder[4096];
-    int rc = folder_find(r->site->folder, r->site->name, q->name, q->vm, folder, e);
+    int rc = store_find_dir(r->site->folder, r->site->name, q->name, q->vm, folder, e);
 
     if (rc != RC_OK) {
         return rc;
     }
-    rc = store_look(s, folder, e);
+    rc = store_open_readonly(s, folder, e);
     if (rc == RC_NOT_FOUND || (rc == RC_OK && (s->state == STORE_TAKEN_OVER || s->newest == 0))) {
         int home = switchover_prepare_failback(r->daemon, r->site, q, folder, e);
 
         if (rc == RC_OK && (home == RC_OK || home == RC_BUSY)) {
             store_close(s);
         }
-        rc = home == RC_BUSY ? home : home == RC_OK ? store_look(s, folder, e) : rc;
+        rc = home == RC_BUSY ? home : home == RC_OK ? store_open_readonly(s, folder, e) : rc;
     }
     return rc;
 }
 
 /* Records the primary site's report, which is needed if that site is later lost. */
-static void note_word(const struct store *s, const struct request *q)
+static void record_source_report(const struct store *s, const struct request *q)
 {
-    struct last_word w;
+    struct source_report w;
 
-    last_word_read(&w, s->folder);
+    source_report_read(&w, s->folder);
     if (q->pending >= 0) {
         w.heard_ms = realtime_ms();
         w.since_ms = s->points > 0 ? s->point[s->points - 1].time_ms : 0;
         w.pending_bytes = q->pending;
     }
     (void)snprintf(w.address, sizeof w.address, "%s", q->address);
-    last_word_write(&w, s->folder);
+    source_report_write(&w, s->folder);
 }
 
-static void put_proof(struct json_object *answer, const char *folder)
+static void put_boot_test_result(struct json_object *answer, const char *folder)
 {
-    struct proof p;
+    struct boot_test_result p;
 
-    proof_read(&p, folder);
+    boot_test_result_read(&p, folder);
     message_put_number(answer, "proven", (uint64_t)p.proven_ms);
     put_text(answer, "unproven", p.error);
 }
@@ -190,7 +190,7 @@ static int answer_state(struct receiver *r, const struct request *q, struct json
                         struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = look(r, q, &s, e);
+    int rc = load_replica_state(r, q, &s, e);
 
     if (rc != RC_OK && rc != RC_NOT_FOUND) {
         return rc;
@@ -202,9 +202,9 @@ static int answer_state(struct receiver *r, const struct request *q, struct json
         message_put_number(*answer, "newest", s.newest);
         message_put_number(*answer, "coming", s.coming);
         message_put_number(*answer, "parts", s.parts);
-        put_proof(*answer, s.folder);
+        put_boot_test_result(*answer, s.folder);
         if (s.state == STORE_RECEIVING) {
-            note_word(&s, q);
+            record_source_report(&s, q);
         }
     }
     return RC_OK;
@@ -248,18 +248,18 @@ static int answer_sums(struct receiver *r, const struct request *q, struct json_
 
 /* ---- failover requests (H1) ---- */
 
-static void site_folder(const struct receiver *r, char out[4096])
+static void site_replicas_dir(const struct receiver *r, char out[4096])
 {
     (void)snprintf(out, 4096, "%.3900s/replicas/%s", r->site->folder, r->site->name);
 }
 
-static int answer_wishes(struct receiver *r, struct json_object **answer)
+static int answer_failover_poll(struct receiver *r, struct json_object **answer)
 {
-    struct wish wish[WISHES_MAX];
-    char site[4096], list[WISHES_MAX * 64] = "";
+    struct failover_request wish[FAILOVER_REQUESTS_MAX];
+    char site[4096], list[FAILOVER_REQUESTS_MAX * 64] = "";
     unsigned n = 0;
 
-    site_folder(r, site);
+    site_replicas_dir(r, site);
     for (unsigned i = 0; i < SEEKS && n == 0; i++) {
         n = failover_request_list(site, wish);
     }
@@ -275,15 +275,15 @@ static int answer_wishes(struct receiver *r, struct json_object **answer)
 }
 
 /* True if the failover request in `q` is still pending and its command is still waiting. */
-static bool is_awaited(struct receiver *r, const struct request *q, const char *site)
+static bool is_failover_pending(struct receiver *r, const struct request *q, const char *site)
 {
     bool open = true, lives = false;
     char folder[4096];
     struct store s;
 
     for (unsigned i = 0; i < ALONE_S && open && !lives; i++) {
-        open = folder_find(r->site->folder, r->site->name, q->name, q->vm, folder, NULL) == RC_OK &&
-               store_look(&s, folder, NULL) == RC_OK;
+        open = store_find_dir(r->site->folder, r->site->name, q->name, q->vm, folder, NULL) == RC_OK &&
+               store_open_readonly(&s, folder, NULL) == RC_OK;
         if (open) {
             open = s.wanted != WANTED_NOT && s.wish == q->wish;
             store_close(&s);
@@ -295,27 +295,27 @@ static bool is_awaited(struct receiver *r, const struct request *q, const char *
 
 /* Handles the primary site's report on a failover request, and replies whether the request is still
  * pending. */
-static int answer_give(struct receiver *r, const struct request *q, struct json_object **answer,
-                       struct err *e)
+static int answer_failover_report(struct receiver *r, const struct request *q, struct json_object **answer,
+                                  struct err *e)
 {
-    struct store_gift gift;
+    struct store_release gift;
     char site[4096];
     CLEANUP(store_close) struct store s = STORE_INIT;
     bool awaited, taken;
     int rc;
 
-    site_folder(r, site);
+    site_replicas_dir(r, site);
     failover_request_set_status(site, q->vm, q->text);
-    awaited = is_awaited(r, q, site);
+    awaited = is_failover_pending(r, q, site);
     rc = open_store(r, q, false, &s, e);
     if (rc != RC_OK) {
         return rc;
     }
     taken = s.state == STORE_TAKEN_OVER;
-    gift = (struct store_gift){q->ran, q->memory, realtime_ms() - q->still_ms};
+    gift = (struct store_release){q->ran, q->memory, realtime_ms() - q->still_ms};
     if (!taken && s.wish == q->wish && s.wanted != WANTED_NOT) {
-        rc = q->refused || !awaited ? store_call_off(&s, e)
-             : q->whole             ? store_give(&s, q->wish, &gift, e)
+        rc = q->refused || !awaited ? store_cancel_failover(&s, e)
+             : q->whole             ? store_record_release(&s, q->wish, &gift, e)
                                     : RC_OK;
     }
     if (rc == RC_OK) {
@@ -343,7 +343,8 @@ static int lock_file(int fd, const char *path, uint64_t at, struct err *e)
 }
 
 /* Receives the missing data and appends it to the file, which already has `at` bytes. */
-static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t missing, struct err *e)
+static int receive_file_data(struct receiver *r, const char *path, uint64_t at, uint64_t missing,
+                             struct err *e)
 {
     AUTO_CLOSE int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
     int rc = lock_file(fd, path, at, e);
@@ -370,8 +371,8 @@ static int take_data(struct receiver *r, const char *path, uint64_t at, uint64_t
 }
 
 /* Gets the path of the offered file, and in *at how much of it has already arrived. */
-static int take_offer(struct receiver *r, const struct request *q, char path[4096], uint64_t *at,
-                      struct err *e)
+static int accept_offer(struct receiver *r, const struct request *q, char path[4096], uint64_t *at,
+                        struct err *e)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = open_store(r, q, q->kind == REQUEST_OFFER, &s, e);
@@ -386,7 +387,7 @@ static int take_offer(struct receiver *r, const struct request *q, char path[409
 /* Stores a received delta. Confirms it before applying it, so that the source can continue. */
 static int store_delta(struct receiver *r, const struct request *q, struct err *e)
 {
-    struct store_terms terms = {.every_ms = q->every_ms, .limit = q->limit};
+    struct store_settings terms = {.every_ms = q->every_ms, .limit = q->limit};
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = open_store(r, q, false, &s, e);
 
@@ -394,27 +395,27 @@ static int store_delta(struct receiver *r, const struct request *q, struct err *
         return rc;
     }
     (void)snprintf(terms.priority, sizeof terms.priority, "%s", q->priority);
-    rc = store_note_terms(&s, q->points, &terms, e);
-    rc = rc == RC_OK ? store_take(&s, q->point, q->part, e) : rc;
-    wire_idle(r->wire);
+    rc = store_update_settings(&s, q->points, &terms, e);
+    rc = rc == RC_OK ? store_commit_delta(&s, q->point, q->part, e) : rc;
+    wire_stop_keepalive(r->wire);
     rc = rc == RC_OK ? wire_send(r->wire, message_new("done"), NULL, e) : rc;
-    if (rc == RC_OK && store_is_due(&s)) {
-        (void)wire_busy(r->wire, NULL);
+    if (rc == RC_OK && store_is_apply_due(&s)) {
+        (void)wire_start_keepalive(r->wire, NULL);
         (void)store_apply(&s, e); /* a failure is retried with the next delta */
     }
     return rc;
 }
 
-static int store_its_memory(struct receiver *r, const struct request *q, struct err *e)
+static int store_received_memory(struct receiver *r, const struct request *q, struct err *e)
 {
     struct store s;
     int rc = open_store(r, q, false, &s, e);
 
     if (rc == RC_OK) {
-        rc = store_memory_take(&s, q->wish, q->sum, e);
+        rc = store_memory_commit(&s, q->wish, q->sum, e);
         store_close(&s);
     }
-    wire_idle(r->wire);
+    wire_stop_keepalive(r->wire);
     return rc == RC_OK ? wire_send(r->wire, message_new("done"), NULL, e) : rc;
 }
 
@@ -425,49 +426,49 @@ static int answer_offer(struct receiver *r, const struct request *q, struct err 
     struct json_object *from;
     char path[4096];
     uint64_t at = 0;
-    int rc = take_offer(r, q, path, &at, e);
+    int rc = accept_offer(r, q, path, &at, e);
 
-    wire_idle(r->wire);
+    wire_stop_keepalive(r->wire);
     if (rc != RC_OK) {
         return rc;
     }
     from = message_new("from");
     message_put_number(from, "at", at);
     rc = wire_send(r->wire, from, NULL, e);
-    rc = rc == RC_OK && at < q->size ? take_data(r, path, at, q->size - at, e) : rc;
+    rc = rc == RC_OK && at < q->size ? receive_file_data(r, path, at, q->size - at, e) : rc;
     if (rc == RC_OK && q->kind == REQUEST_MEMORY_PART) {
         return wire_send(r->wire, message_new("done"), NULL, e);
     }
-    rc = rc == RC_OK ? wire_busy(r->wire, e) : rc;
+    rc = rc == RC_OK ? wire_start_keepalive(r->wire, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
-    return q->kind == REQUEST_MEMORY ? store_its_memory(r, q, e) : store_delta(r, q, e);
+    return q->kind == REQUEST_MEMORY ? store_received_memory(r, q, e) : store_delta(r, q, e);
 }
 
 /* ---- the request loop ---- */
 
-static int answer(struct receiver *r, const struct request *q, struct err *e)
+static int answer_request(struct receiver *r, const struct request *q, struct err *e)
 {
     struct json_object *m = NULL;
     char site[4096];
-    int rc = look_up(r, e);
+    int rc = refresh_peer_site(r, e);
 
     if (rc == RC_OK && r->site == NULL) {
         return err_set(e, RC_DENIED, "the replica site no longer authorizes this cluster");
     }
-    rc = rc == RC_OK ? wire_busy(r->wire, e) : rc;
+    rc = rc == RC_OK ? wire_start_keepalive(r->wire, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
-    site_folder(r, site);
+    site_replicas_dir(r, site);
     failover_request_set_status(site, q->vm, NULL);
     switch (q->kind) {
     case REQUEST_WISHES:
-        rc = answer_wishes(r, &m);
+        rc = answer_failover_poll(r, &m);
         break;
     case REQUEST_GIVE:
-        rc = answer_give(r, q, &m, e);
+        rc = answer_failover_report(r, q, &m, e);
         break;
     case REQUEST_STATE:
         rc = answer_state(r, q, &m, e);
@@ -482,19 +483,19 @@ static int answer(struct receiver *r, const struct request *q, struct err *e)
         break;
     case REQUEST_COME:
     case REQUEST_COME_LIVE:
-        wire_idle(r->wire);
+        wire_stop_keepalive(r->wire);
         return switchover_serve_move(r->wire, r->site, q, e);
     case REQUEST_HELLO:
     case REQUEST_DATA:
     default:
         rc = err_set(e, RC_BAD_INPUT, "protocol error: the primary site sent an unexpected request");
     }
-    wire_idle(r->wire);
+    wire_stop_keepalive(r->wire);
     return m != NULL ? wire_send(r->wire, m, r->data, e) : rc;
 }
 
 /* Answers requests one after another. A failed request does not close the connection. */
-static int answer_all(struct receiver *r, struct err *e)
+static int serve_requests(struct receiver *r, struct err *e)
 {
     for (;;) {
         struct json_object *m = NULL;
@@ -508,7 +509,7 @@ static int answer_all(struct receiver *r, struct err *e)
         }
         rc = request_read(m, &q, e);
         json_object_put(m);
-        rc = rc == RC_OK ? answer(r, &q, e) : rc;
+        rc = rc == RC_OK ? answer_request(r, &q, e) : rc;
         if (rc != RC_OK && !wire_is_down(rc)) {
             rc = wire_send(r->wire, message_of_error(e), NULL, e);
         }
@@ -534,7 +535,7 @@ int receive_serve(int fd, const struct daemon *daemon, const char *pki, struct e
             (void)wire_send(r.wire, message_of_error(e), NULL, NULL);
         }
     }
-    rc = rc == RC_OK ? answer_all(&r, e) : rc;
+    rc = rc == RC_OK ? serve_requests(&r, e) : rc;
     if (rc != RC_OK && r.site != NULL) {
         err_wrap(e, "site '%s'", r.site->name);
     }

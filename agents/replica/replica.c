@@ -51,7 +51,8 @@ struct sites {
 #define GREET_MS 20000
 #define AGAIN_S  5 /* delay before an unresponsive site is tried again */
 
-static void open_line(const struct sites *s, const struct task *t, struct work_vm *none, struct sender *to)
+static void open_site_connection(const struct sites *s, const struct task *t, struct work_vm *none,
+                                 struct sender *to)
 {
     s->begin(s->ctx);
     *none = (struct work_vm){.name = ""};
@@ -61,27 +62,27 @@ static void open_line(const struct sites *s, const struct task *t, struct work_v
 }
 
 /* Pairs with a newly added site immediately, so that a wrong key shows before the first replication. */
-static int greet(struct task *t, void *ctx)
+static int pair_with_site(struct task *t, void *ctx)
 {
     struct work_vm none;
     struct sender to;
     int rc;
 
-    open_line(ctx, t, &none, &to);
+    open_site_connection(ctx, t, &none, &to);
     rc = send_hello(&to, &t->news.err);
     t->paired = to.paired;
     send_end(&to);
     return rc;
 }
 
-static int listen_to(struct task *t, void *ctx)
+static int poll_failover_requests(struct task *t, void *ctx)
 {
     const struct sites *s = ctx;
     struct work_vm none;
     struct sender to;
     int rc;
 
-    open_line(s, t, &none, &to);
+    open_site_connection(s, t, &none, &to);
     rc = switchover_listen(&to, s->daemon, &t->news.err);
     send_end(&to);
     (void)sleep(AGAIN_S);
@@ -107,11 +108,11 @@ static void begin_site_task(struct sites *s, const struct work_site *site, enum 
 
     if (t != NULL) {
         (void)snprintf(t->site, sizeof t->site, "%s", site->name);
-        (void)tasks_run(t, kind == TASK_GREET ? greet : listen_to, s, NULL);
+        (void)tasks_run(t, kind == TASK_GREET ? pair_with_site : poll_failover_requests, s, NULL);
     }
 }
 
-static void greet_new(struct sites *s, int64_t now)
+static void pair_new_sites(struct sites *s, int64_t now)
 {
     int64_t next = s->greet;
 
@@ -130,9 +131,9 @@ static void greet_new(struct sites *s, int64_t now)
 }
 
 /* Starts and stops the pairing and polling tasks, as the current work requires. */
-static void sites_keep(struct sites *s, int64_t now_ms)
+static void update_site_tasks(struct sites *s, int64_t now_ms)
 {
-    greet_new(s, now_ms);
+    pair_new_sites(s, now_ms);
     for (unsigned i = 0; i < s->work->sites; i++) {
         const struct work_site *site = &s->work->site[i];
         const struct task *t = find_task(s, TASK_HEAR, site->name);
@@ -164,8 +165,8 @@ struct replicator {
 };
 
 /* Logs to stderr, with a level prefix that journald understands. */
-static void say(int level, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static void say(int level, const char *fmt, ...)
+static void log_message(int level, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void log_message(int level, const char *fmt, ...)
 {
     char text[1200];
     va_list ap;
@@ -177,19 +178,19 @@ static void say(int level, const char *fmt, ...)
 }
 
 /* Calls clusterd and then disconnects, so that no child process inherits the connection. */
-static int call(void *ctx, const char *command, struct json_object *args, struct json_object **result,
-                struct err *e)
+static int call_and_disconnect(void *ctx, const char *command, struct json_object *args,
+                               struct json_object **result, struct err *e)
 {
     struct client **client = ctx;
     int rc = call_clusterd(client, command, args, result, e);
 
-    call_rest(*client);
+    call_disconnect(*client);
     return rc;
 }
 
 /* ---- tasks that run in child processes ---- */
 
-static void begin_task(void *ctx)
+static void close_inherited_fds(void *ctx)
 {
     const struct replicator *r = ctx;
 
@@ -199,22 +200,22 @@ static void begin_task(void *ctx)
     }
 }
 
-struct line {
+struct incoming_connection {
     struct replicator *r;
     int fd;
 };
 
-static int serve(struct task *t, void *ctx)
+static int serve_connection(struct task *t, void *ctx)
 {
-    struct line *line = ctx;
+    struct incoming_connection *incoming = ctx;
     struct err e = ERR_INIT;
     int rc;
 
     (void)t;
-    begin_task(line->r);
-    rc = receive_serve(line->fd, &line->r->daemon, PKI_DIR, &e);
+    close_inherited_fds(incoming->r);
+    rc = receive_serve(incoming->fd, &incoming->r->daemon, PKI_DIR, &e);
     if (rc != RC_OK) { /* connections fail routinely, and transfers resume on the next one */
-        say(wire_is_down(rc) ? LOG_INFO : LOG_WARNING, "%s", e.msg);
+        log_message(wire_is_down(rc) ? LOG_INFO : LOG_WARNING, "%s", e.msg);
     }
     return rc;
 }
@@ -224,7 +225,7 @@ static bool stayed_off(const struct sender *to)
     CLEANUP(work_fini) struct work now = {.port = 0};
     struct err e = ERR_INIT;
     const struct work_vm *vm =
-        work_ask(to->daemon, &now, &e) == RC_OK ? schedule_vm(&now, to->vm->uuid) : NULL;
+        work_fetch(to->daemon, &now, &e) == RC_OK ? schedule_find_work_vm(&now, to->vm->uuid) : NULL;
 
     return vm != NULL && vm->off && vm->changed == to->vm->changed;
 }
@@ -232,12 +233,12 @@ static bool stayed_off(const struct sender *to)
 static int run_cycle(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
-    const struct work_vm *vm = schedule_vm(&r->work, t->uuid);
+    const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
     AUTO_JSON struct json_object *definition = NULL;
     struct sender to;
     int rc;
 
-    begin_task(r);
+    close_inherited_fds(r);
     send_begin(&to, &r->work, vm, PKI_DIR);
     to.alive = task_alive;
     to.daemon = &r->daemon;
@@ -263,21 +264,21 @@ static int run_cycle(struct task *t, void *ctx)
 }
 
 /* Asks the replica site whether it has taken the VM over (H1, H2). */
-static int ask_site(struct task *t, void *ctx)
+static int query_takeover(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
-    const struct work_vm *vm = schedule_vm(&r->work, t->uuid);
-    enum given said = GIVEN_OPEN;
+    const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
+    enum failover_outcome said = OUTCOME_OPEN;
     struct sender to;
-    struct sent there;
+    struct replica_state there;
     int rc;
 
-    begin_task(r);
+    close_inherited_fds(r);
     send_begin(&to, &r->work, vm, PKI_DIR);
     if (vm->wish != 0) {
         rc = switchover_report(&to, schedule_find(&r->schedule, t->uuid)->whole, &said, &t->news.err);
-        t->taken_over = said == GIVEN_TAKEN;
-        t->open = said == GIVEN_OPEN;
+        t->taken_over = said == OUTCOME_TAKEN_OVER;
+        t->open = said == OUTCOME_OPEN;
         if (t->taken_over) {
             switchover_drop_memory(vm);
         }
@@ -290,7 +291,7 @@ static int ask_site(struct task *t, void *ctx)
     return rc;
 }
 
-static bool is_running(const struct replicator *r, enum task_kind kind)
+static bool has_task_of_kind(const struct replicator *r, enum task_kind kind)
 {
     for (unsigned i = 0; i < TASKS_MAX; i++) {
         if (r->tasks.task[i].kind == kind) {
@@ -300,20 +301,20 @@ static bool is_running(const struct replicator *r, enum task_kind kind)
     return false;
 }
 
-static void rest(void)
+static void boot_test_sleep(void)
 {
     task_alive();
-    (void)sleep(PROVE_LOOK_S);
+    (void)sleep(BOOT_TEST_POLL_S);
 }
 
 /* Runs boot tests of the replicas that are stored here, one at a time. */
-static int prove_replicas(struct task *t, void *ctx)
+static int run_boot_tests(struct task *t, void *ctx)
 {
     struct replicator *r = ctx;
-    const struct boot_tester p = {&r->daemon, rest};
+    const struct boot_tester p = {&r->daemon, boot_test_sleep};
     int rc = RC_OK;
 
-    begin_task(r);
+    close_inherited_fds(r);
     for (unsigned i = 0; i < r->work.sites && rc == RC_OK; i++) {
         if (r->work.site[i].prove) {
             rc = boot_test_next(&p, &r->work.site[i], &t->news.err);
@@ -322,7 +323,7 @@ static int prove_replicas(struct task *t, void *ctx)
     return rc > 0 ? RC_OK : rc;
 }
 
-static void begin_proof(struct replicator *r)
+static void start_boot_test_task(struct replicator *r)
 {
     int64_t now = monotonic_ms();
     bool wanted = false;
@@ -331,20 +332,20 @@ static void begin_proof(struct replicator *r)
     for (unsigned i = 0; i < r->work.sites; i++) {
         wanted = wanted || r->work.site[i].prove;
     }
-    if (!wanted || now < r->prove || is_running(r, TASK_PROVE)) {
+    if (!wanted || now < r->prove || has_task_of_kind(r, TASK_PROVE)) {
         return;
     }
     r->prove = now + PROVE_MS;
     t = tasks_new(&r->tasks, TASK_PROVE);
     if (t != NULL) {
-        (void)tasks_run(t, prove_replicas, r, NULL);
+        (void)tasks_run(t, run_boot_tests, r, NULL);
     }
 }
 
-static void begin(struct replicator *r, enum task_kind kind, const struct work_vm *vm)
+static void start_vm_task(struct replicator *r, enum task_kind kind, const struct work_vm *vm)
 {
     struct task *t = tasks_new(&r->tasks, kind);
-    struct turn *turn = schedule_find(&r->schedule, vm->uuid);
+    struct schedule_entry *turn = schedule_find(&r->schedule, vm->uuid);
     struct err e = ERR_INIT;
 
     if (t == NULL) {
@@ -358,27 +359,27 @@ static void begin(struct replicator *r, enum task_kind kind, const struct work_v
     t->news.may_copy = schedule_may_copy(&r->schedule);
     turn->sync = vm->sync;
     turn->changed = kind == TASK_CYCLE ? vm->changed : turn->changed;
-    turn->runs = tasks_run(t, kind == TASK_ASK ? ask_site : run_cycle, r, &e) == RC_OK;
+    turn->runs = tasks_run(t, kind == TASK_ASK ? query_takeover : run_cycle, r, &e) == RC_OK;
     if (!turn->runs) {
-        say(LOG_WARNING, "VM '%s': %s", vm->name, e.msg);
+        log_message(LOG_WARNING, "VM '%s': %s", vm->name, e.msg);
     }
 }
 
 /* ---- reports to clusterd ---- */
 
-static int tell(struct replicator *r, const char *command, struct json_object *args)
+static int report_to_clusterd(struct replicator *r, const char *command, struct json_object *args)
 {
     struct err e = ERR_INIT;
     int rc = daemon_command(&r->daemon, command, args, &e);
 
     if (rc != RC_OK && strcmp(r->refusal, e.msg) != 0) {
-        say(LOG_WARNING, "clusterd rejected request '%s': %s", command, e.msg);
+        log_message(LOG_WARNING, "clusterd rejected request '%s': %s", command, e.msg);
     }
     (void)snprintf(r->refusal, sizeof r->refusal, "%s", e.msg);
     return rc;
 }
 
-static void tell_paired(struct replicator *r, const char *name)
+static void report_paired(struct replicator *r, const char *name)
 {
     const struct work_site *site = work_site(&r->work, name);
     struct json_object *args;
@@ -387,47 +388,47 @@ static void tell_paired(struct replicator *r, const char *name)
         args = json_object_new_object();
         put_text(args, "site", site->name);
         put_text(args, "peer", site->peer);
-        (void)tell(r, "replica pair", args);
+        (void)report_to_clusterd(r, "replica pair", args);
     }
 }
 
-static void tell_taken_over(struct replicator *r, const struct task *t)
+static void report_taken_over(struct replicator *r, const struct task *t)
 {
     struct json_object *args = json_object_new_object();
 
     put_text(args, "vm", t->name);
     put_bool(args, "taken_over", t->taken_over);
     message_put_number(args, "asked", t->asked);
-    (void)tell(r, "replica report", args);
+    (void)report_to_clusterd(r, "replica report", args);
 }
 
-static void tell_proven(struct replicator *r, const struct turn *t, const struct work_vm *vm)
+static void report_boot_test(struct replicator *r, const struct schedule_entry *t, const struct work_vm *vm)
 {
     struct json_object *args = json_object_new_object();
 
     put_text(args, "vm", vm->name);
     message_put_number(args, "proven", (uint64_t)t->proven_ms);
-    (void)tell(r, "replica report", args);
+    (void)report_to_clusterd(r, "replica report", args);
 }
 
-static void tell_health(struct replicator *r)
+static void report_health(struct replicator *r)
 {
     for (unsigned i = 0; i < r->schedule.turns; i++) {
-        struct turn *t = &r->schedule.turn[i];
-        const struct work_vm *vm = schedule_vm(&r->work, t->uuid);
+        struct schedule_entry *t = &r->schedule.turn[i];
+        const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
         struct json_object *args;
 
         if (vm != NULL && t->proven_ms > vm->proven_ms) {
-            tell_proven(r, t, vm);
+            report_boot_test(r, t, vm);
         }
-        if (vm == NULL || !schedule_judge(t, vm, monotonic_ms())) {
+        if (vm == NULL || !schedule_update_health(t, vm, monotonic_ms())) {
             continue;
         }
         args = json_object_new_object();
         put_text(args, "vm", vm->name);
         put_text(args, "state", t->state);
         put_text(args, "text", t->text);
-        if (tell(r, "replica report", args) == RC_OK) {
+        if (report_to_clusterd(r, "replica report", args) == RC_OK) {
             (void)snprintf(t->told_state, sizeof t->told_state, "%s", t->state);
             (void)snprintf(t->told_text, sizeof t->told_text, "%s", t->text);
         }
@@ -437,45 +438,45 @@ static void tell_health(struct replicator *r)
 /* ---- the main loop ---- */
 
 /* Logs a task's error unless it equals the previous one, which `said` holds. */
-static void say_once(const struct task *t, char said[512])
+static void log_task_error_once(const struct task *t, char said[512])
 {
     if (t->rc != RC_OK && strcmp(said, t->news.err.msg) != 0) {
-        say(LOG_WARNING, "%s", t->news.err.msg);
+        log_message(LOG_WARNING, "%s", t->news.err.msg);
         (void)snprintf(said, 512, "%s", t->news.err.msg);
     }
 }
 
-static void end_task(struct replicator *r, struct task *t)
+static void handle_finished_task(struct replicator *r, struct task *t)
 {
-    const struct work_vm *vm = schedule_vm(&r->work, t->uuid);
-    struct turn *turn = schedule_find(&r->schedule, t->uuid);
+    const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
+    struct schedule_entry *turn = schedule_find(&r->schedule, t->uuid);
     int64_t age = t->news.point_ms > 0 ? realtime_ms() - t->news.point_ms : -1;
 
     if (t->paired) {
-        tell_paired(r, t->site);
+        report_paired(r, t->site);
     }
     if (t->kind == TASK_GREET || t->kind == TASK_PROVE) {
-        say_once(t, t->kind == TASK_GREET ? r->deaf : r->unable);
+        log_task_error_once(t, t->kind == TASK_GREET ? r->deaf : r->unable);
     }
     if (t->taken_over || (t->kind == TASK_ASK && t->rc == RC_OK && t->asked != 0 && !t->open)) {
-        tell_taken_over(r, t);
+        report_taken_over(r, t);
     }
     if (t->kind == TASK_ASK && turn != NULL) {
-        schedule_asked(turn, vm, t->rc, &t->news.err, monotonic_ms());
+        schedule_query_done(turn, vm, t->rc, &t->news.err, monotonic_ms());
         r->soon = r->soon || (t->open && !turn->wanted && vm != NULL && vm->off && !turn->whole);
         turn->wanted = t->open;
     }
     if (t->kind == TASK_CYCLE && turn != NULL) {
-        bool ended = turn->rests && (vm == NULL || !vm->off); /* killed by see_cycles() */
+        bool ended = turn->rests && (vm == NULL || !vm->off); /* killed by check_running_cycles() */
 
         if (t->rc != RC_OK && t->rc != RC_BUSY && !ended && strcmp(turn->err.msg, t->news.err.msg) != 0) {
-            say(LOG_WARNING, "VM '%s': %s", t->name, t->news.err.msg); /* once, not per retry */
+            log_message(LOG_WARNING, "VM '%s': %s", t->name, t->news.err.msg); /* once, not per retry */
         }
         if (t->rc == RC_OK) { /* a failed cycle may not have the boot test result */
             turn->proven_ms = t->news.proven_ms;
             (void)snprintf(turn->unproven, sizeof turn->unproven, "%s", t->news.unproven);
         }
-        schedule_ended(turn, vm, t->rc, &t->news.err, age, t->begin, monotonic_ms());
+        schedule_cycle_done(turn, vm, t->rc, &t->news.err, age, t->begin, monotonic_ms());
         r->soon = r->soon || (vm != NULL && vm->wish != 0 && t->rc == RC_OK);
     }
     t->kind = TASK_NONE;
@@ -483,7 +484,7 @@ static void end_task(struct replicator *r, struct task *t)
 
 /* Opens or closes the listening socket. The port is open only while this cluster accepts replicas from
  * some site. */
-static void keep_port(struct replicator *r)
+static void update_listener(struct replicator *r)
 {
     struct sockaddr_in6 a = {.sin6_family = AF_INET6, .sin6_port = htons(r->work.port)};
     bool wanted = false;
@@ -503,26 +504,26 @@ static void keep_port(struct replicator *r)
     (void)setsockopt(r->listener, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
     (void)setsockopt(r->listener, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
     if (bind(r->listener, (struct sockaddr *)&a, sizeof a) < 0 || listen(r->listener, 64) < 0) {
-        say(LOG_ERR, "cannot listen for other sites on port %d: %s", r->port, strerror(errno));
+        log_message(LOG_ERR, "cannot listen for other sites on port %d: %s", r->port, strerror(errno));
         (void)close(r->listener);
         r->listener = -1;
     }
 }
 
-static void begin_due(struct replicator *r)
+static void start_due_tasks(struct replicator *r)
 {
     int64_t now = monotonic_ms();
-    struct turn *next;
+    struct schedule_entry *next;
 
     for (unsigned i = 0; i < r->work.vms; i++) {
-        const struct turn *t = schedule_find(&r->schedule, r->work.vm[i].uuid);
+        const struct schedule_entry *t = schedule_find(&r->schedule, r->work.vm[i].uuid);
 
-        if (schedule_asks(t, &r->work.vm[i], now)) {
-            begin(r, TASK_ASK, &r->work.vm[i]);
+        if (schedule_is_query_due(t, &r->work.vm[i], now)) {
+            start_vm_task(r, TASK_ASK, &r->work.vm[i]);
         }
     }
     while ((next = schedule_next(&r->schedule, &r->work, now)) != NULL) {
-        begin(r, TASK_CYCLE, schedule_vm(&r->work, next->uuid));
+        start_vm_task(r, TASK_CYCLE, schedule_find_work_vm(&r->work, next->uuid));
         if (!next->runs) {
             break;
         }
@@ -531,12 +532,12 @@ static void begin_due(struct replicator *r)
 
 /* Updates the schedule from the running cycles. Kills a cycle that reads a stopped VM's disks when the VM
  * is about to start. */
-static void see_cycles(struct replicator *r)
+static void check_running_cycles(struct replicator *r)
 {
     for (unsigned i = 0; i < TASKS_MAX; i++) {
         const struct task *t = &r->tasks.task[i];
-        struct turn *turn = t->kind == TASK_CYCLE ? schedule_find(&r->schedule, t->uuid) : NULL;
-        const struct work_vm *vm = schedule_vm(&r->work, t->uuid);
+        struct schedule_entry *turn = t->kind == TASK_CYCLE ? schedule_find(&r->schedule, t->uuid) : NULL;
+        const struct work_vm *vm = schedule_find_work_vm(&r->work, t->uuid);
 
         if (turn != NULL) {
             turn->copies = t->news.copying;
@@ -548,49 +549,49 @@ static void see_cycles(struct replicator *r)
 }
 
 /* Pauses replication until the start time that the operator chose for the first copy. */
-static void hold_first_copies(struct replicator *r)
+static void delay_first_copies(struct replicator *r)
 {
     for (unsigned i = 0; i < r->work.vms; i++) {
         r->work.vm[i].paused = r->work.vm[i].paused || r->work.vm[i].begin_ms > realtime_ms();
     }
 }
 
-static void tick(struct replicator *r)
+static void run_periodic_work(struct replicator *r)
 {
     struct err e = ERR_INIT;
-    int rc = work_ask(&r->daemon, &r->work, &e);
+    int rc = work_fetch(&r->daemon, &r->work, &e);
 
     if (rc != RC_OK && rc != r->quiet) {
-        say(LOG_WARNING, "%s", e.msg);
+        log_message(LOG_WARNING, "%s", e.msg);
     }
     r->quiet = rc;
-    hold_first_copies(r);
+    delay_first_copies(r);
     if (rc == RC_OK && schedule_update(&r->schedule, &r->work, monotonic_ms()) == RC_OK) {
-        keep_port(r);
-        see_cycles(r);
-        sites_keep(&r->sites, monotonic_ms());
-        begin_proof(r);
-        begin_due(r);
-        tell_health(r);
+        update_listener(r);
+        check_running_cycles(r);
+        update_site_tasks(&r->sites, monotonic_ms());
+        start_boot_test_task(r);
+        start_due_tasks(r);
+        report_health(r);
     }
 }
 
-static void take_line(struct replicator *r)
+static void accept_connection(struct replicator *r)
 {
-    struct line line = {r, accept4(r->listener, NULL, NULL, SOCK_CLOEXEC)};
-    struct task *t = line.fd >= 0 ? tasks_new(&r->tasks, TASK_LINE) : NULL;
+    struct incoming_connection incoming = {r, accept4(r->listener, NULL, NULL, SOCK_CLOEXEC)};
+    struct task *t = incoming.fd >= 0 ? tasks_new(&r->tasks, TASK_CONNECTION) : NULL;
     struct err e = ERR_INIT;
 
-    if (t != NULL && tasks_run(t, serve, &line, &e) != RC_OK) {
-        say(LOG_WARNING, "%s", e.msg);
+    if (t != NULL && tasks_run(t, serve_connection, &incoming, &e) != RC_OK) {
+        log_message(LOG_WARNING, "%s", e.msg);
     }
-    if (line.fd >= 0) {
-        (void)close(line.fd);
+    if (incoming.fd >= 0) {
+        (void)close(incoming.fd);
     }
 }
 
 /* Handles pending signals and reaps finished tasks. Returns true if the replicator must exit. */
-static bool take_signal(struct replicator *r)
+static bool handle_signals(struct replicator *r)
 {
     struct signalfd_siginfo info;
     struct task *t;
@@ -600,8 +601,8 @@ static bool take_signal(struct replicator *r)
             return true;
         }
     }
-    while ((t = tasks_ended(&r->tasks)) != NULL) {
-        end_task(r, t);
+    while ((t = tasks_next_finished(&r->tasks)) != NULL) {
+        handle_finished_task(r, t);
     }
     return false;
 }
@@ -617,7 +618,7 @@ static int64_t tick_ms(const struct replicator *r)
     return TICK_MS;
 }
 
-static int run(struct replicator *r)
+static int run_main_loop(struct replicator *r)
 {
     int64_t next = 0;
 
@@ -627,16 +628,16 @@ static int run(struct replicator *r)
 
         if (now >= next || r->soon) {
             r->soon = false;
-            tick(r);
+            run_periodic_work(r);
             next = monotonic_ms() + tick_ms(r);
             continue;
         }
         (void)poll(p, 2, (int)(next - now));
-        if (p[0].revents != 0 && take_signal(r)) {
+        if (p[0].revents != 0 && handle_signals(r)) {
             return 0;
         }
         if (p[1].revents != 0) {
-            take_line(r);
+            accept_connection(r);
         }
     }
 }
@@ -664,11 +665,12 @@ int main(int argc, char **argv)
     (void)sigprocmask(SIG_BLOCK, &set, NULL);
     (void)signal(SIGPIPE, SIG_IGN);
     r.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-    r.daemon = (struct daemon){call, &r.client};
-    r.sites = (struct sites){&r.tasks, &r.work, &r.daemon, begin_task, &r, 0};
+    r.daemon = (struct daemon){call_and_disconnect, &r.client};
+    r.sites = (struct sites){&r.tasks, &r.work, &r.daemon, close_inherited_fds, &r, 0};
     if (r.signals < 0 || tasks_begin(&r.tasks, &e) != RC_OK) {
-        say(LOG_ERR, "cannot start the replication service: %s", e.msg[0] != '\0' ? e.msg : strerror(errno));
+        log_message(LOG_ERR, "cannot start the replication service: %s",
+                    e.msg[0] != '\0' ? e.msg : strerror(errno));
         return 1;
     }
-    return run(&r);
+    return run_main_loop(&r);
 }

@@ -34,7 +34,7 @@
 
 /* Adds the sending side's statistics for a VM that is replicated to another site (docs/dev/data-formats.md).
  */
-static void look_at_figures(const char *volume, const char *uuid, struct json_object *figures)
+static void add_vm_statistics(const char *volume, const char *uuid, struct json_object *figures)
 {
     AUTO_JSON struct json_object *o = NULL;
     char folder[4160];
@@ -46,11 +46,11 @@ static void look_at_figures(const char *volume, const char *uuid, struct json_ob
     }
 }
 
-static struct json_object *describe(const struct store *s)
+static struct json_object *describe_replica(const struct store *s)
 {
     struct json_object *o = json_object_new_object(), *points = json_object_new_array();
-    struct last_word word;
-    struct proof proof;
+    struct source_report word;
+    struct boot_test_result proof;
 
     put_text(o, "vm", s->name);
     put_text(o, "uuid", s->uuid);
@@ -74,15 +74,15 @@ static struct json_object *describe(const struct store *s)
         append_json(points, p);
     }
     put_json(o, "points", points);
-    proof_read(&proof, s->folder);
-    put_json(o, "proof", proof_json(&proof));
-    last_word_read(&word, s->folder);
-    put_json(o, "last_word", last_word_json(&word));
+    boot_test_result_read(&proof, s->folder);
+    put_json(o, "proof", boot_test_result_json(&proof));
+    source_report_read(&word, s->folder);
+    put_json(o, "last_word", source_report_json(&word));
     return o;
 }
 
 /* Describes all replicas from one site, which are stored in VOLUME/replicas/SITE. */
-static void look_at_site(const char *path, struct json_object *received)
+static void list_site_replicas(const char *path, struct json_object *received)
 {
     AUTO_CLOSEDIR DIR *dir = opendir(path);
     const struct dirent *d;
@@ -92,8 +92,8 @@ static void look_at_site(const char *path, struct json_object *received)
     while (dir != NULL && (d = readdir(dir)) != NULL) {
         if (d->d_name[0] != '.' &&
             (size_t)snprintf(folder, sizeof folder, "%s/%s", path, d->d_name) < sizeof folder &&
-            store_look(&s, folder, NULL) == RC_OK) {
-            append_json(received, describe(&s));
+            store_open_readonly(&s, folder, NULL) == RC_OK) {
+            append_json(received, describe_replica(&s));
             store_close(&s);
         }
     }
@@ -101,7 +101,7 @@ static void look_at_site(const char *path, struct json_object *received)
 
 /* Lists the statistics and replicas on a volume. The request is {"volume": PATH, "vms": [UUID…], "sites":
  * [NAME…]}, and the result is {"figures": {UUID: {…}}, "received": [{…}…]}. */
-static int look(struct json_object *request, struct json_object *result, struct err *err)
+static int list_replicas(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct json_object *vms = get_json(request, "vms"), *figures = json_object_new_object();
     struct json_object *sites = get_json(request, "sites"), *received = json_object_new_array();
@@ -109,12 +109,12 @@ static int look(struct json_object *request, struct json_object *result, struct 
 
     (void)err;
     for (size_t i = 0; i < list_length(vms); i++) {
-        look_at_figures(message_text(request, "volume"), text_at(vms, i), figures);
+        add_vm_statistics(message_text(request, "volume"), text_at(vms, i), figures);
     }
     for (size_t i = 0; i < list_length(sites); i++) {
         (void)snprintf(path, sizeof path, "%.4096s/replicas/%.64s", message_text(request, "volume"),
                        text_at(sites, i));
-        look_at_site(path, received);
+        list_site_replicas(path, received);
     }
     put_json(result, "figures", figures);
     put_json(result, "received", received);
@@ -123,12 +123,12 @@ static int look(struct json_object *request, struct json_object *result, struct 
 
 /* ---- actions on one replica ---- */
 
-static uint64_t the_point(struct json_object *request)
+static uint64_t requested_point(struct json_object *request)
 {
     return json_object_get_uint64(get_json(request, "point"));
 }
 
-static uint64_t the_wish(struct json_object *request)
+static uint64_t requested_failover_number(struct json_object *request)
 {
     return json_object_get_uint64(get_json(request, "wish"));
 }
@@ -162,7 +162,7 @@ static int place_firmware(struct store *s, const char *xml, struct err *err)
     if (rc == RC_OK && of_volume != NULL) {
         (void)snprintf(volumes, sizeof volumes, "%.*s", (int)(of_volume - s->folder), s->folder);
         *strrchr(volumes, '/') = '\0';
-        rc = store_firmware(image, images, &d, volumes, err);
+        rc = store_restore_firmware(image, images, &d, volumes, err);
     }
     free(image);
     return rc;
@@ -194,18 +194,18 @@ static void put_settings(const char *folder, struct json_object *result)
 }
 
 /* Gives the guest the IP address that the primary site has specified for this site, if any. */
-static int give_address(const char *folder, struct json_object *result, struct err *err)
+static int assign_guest_address(const char *folder, struct json_object *result, struct err *err)
 {
-    struct last_word word;
+    struct source_report word;
     char path[4200];
     AUTO_FREE char *xml = NULL;
 
-    last_word_read(&word, folder);
+    source_report_read(&word, folder);
     if (!guest_address_valid(word.address)) {
         return RC_OK;
     }
     (void)snprintf(path, sizeof path, "%.4096s/address.img", folder);
-    xml = address_give(message_text(result, "xml"), word.address, path, err);
+    xml = address_add_cloud_init_disk(message_text(result, "xml"), word.address, path, err);
     if (xml == NULL) {
         return err->rc;
     }
@@ -216,17 +216,18 @@ static int give_address(const char *folder, struct json_object *result, struct e
 /* Takes the VM over, so that it belongs to this site (H1, H2). Repeating the action gives the same result.
  * - Request: {"folder", "point", "networks": {OLD: NEW}, "wish": the failover request's number, or 0}
  * - Result: {"xml", "settings", "saved": the tag of the saved memory} */
-static int take_over(struct json_object *request, struct json_object *result, struct err *err)
+static int take_over_replica(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;
     AUTO_FREE char *xml = NULL;
     int rc = store_open(&s, message_text(request, "folder"), false, err);
 
     if (rc == RC_OK) {
-        rc = the_wish(request) != 0        ? store_check_given(&s, the_wish(request), err)
+        rc = requested_failover_number(request) != 0
+                 ? store_check_released(&s, requested_failover_number(request), err)
              : s.state == STORE_TAKEN_OVER ? RC_OK
-                                           : store_call_off(&s, err); /* voids any earlier release */
-        rc = rc == RC_OK ? store_take_over(&s, the_point(request), &xml, err) : rc;
+                                           : store_cancel_failover(&s, err); /* voids any earlier release */
+        rc = rc == RC_OK ? store_take_over(&s, requested_point(request), &xml, err) : rc;
         rc = rc == RC_OK ? put_definition(request, result, xml, false, err) : rc;
         rc = rc == RC_OK ? place_firmware(&s, message_text(result, "xml"), err) : rc;
         rc = rc == RC_OK ? place_memory(&s, result, err) : rc;
@@ -234,24 +235,24 @@ static int take_over(struct json_object *request, struct json_object *result, st
     }
     put_settings(message_text(request, "folder"), result);
     if (rc == RC_OK && get_json(result, "saved") == NULL) { /* a resumed guest keeps its address */
-        rc = give_address(message_text(request, "folder"), result, err);
+        rc = assign_guest_address(message_text(request, "folder"), result, err);
     }
     if (rc == RC_OK) {
-        proof_forget(message_text(request, "folder"));
+        boot_test_result_delete(message_text(request, "folder"));
     }
     return rc;
 }
 
 /* Creates a test copy in the directory "copy" (H3). The request is {"folder", "point", "copy": PATH,
  * "network": NAME}, and the result is the test VM's {"xml"}. */
-static int test(struct json_object *request, struct json_object *result, struct err *err)
+static int create_test_copy(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;
     AUTO_FREE char *xml = NULL;
     int rc = store_open(&s, message_text(request, "folder"), false, err);
 
     if (rc == RC_OK) {
-        rc = store_test(&s, the_point(request), message_text(request, "copy"), &xml, err);
+        rc = store_create_test_copy(&s, requested_point(request), message_text(request, "copy"), &xml, err);
         store_close(&s);
     }
     return rc == RC_OK ? put_definition(request, result, xml, true, err) : rc;
@@ -259,7 +260,7 @@ static int test(struct json_object *request, struct json_object *result, struct 
 
 /* Deletes a test copy. The request is {"folder", "copy", "disks": the test VM's disks, as the cluster
  * listed them}. */
-static int test_end(struct json_object *request, struct json_object *result, struct err *err)
+static int delete_test_copy(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = store_open(&s, message_text(request, "folder"), false, err);
@@ -267,14 +268,14 @@ static int test_end(struct json_object *request, struct json_object *result, str
     (void)result;
     if (rc == RC_OK) {
         copy_firmware_delete(get_json(request, "disks"));
-        rc = store_test_end(&s, message_text(request, "copy"), err);
+        rc = store_delete_test_copy(&s, message_text(request, "copy"), err);
     }
     return rc;
 }
 
 /* Seeds the replica from a disk copy that was brought here offline. The request is {"folder", "disk":
  * NAME, "file": PATH}. */
-static int seed(struct json_object *request, struct json_object *result, struct err *err)
+static int seed_replica(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = store_open(&s, message_text(request, "folder"), false, err);
@@ -286,7 +287,7 @@ static int seed(struct json_object *request, struct json_object *result, struct 
 
 /* Moves the replica to another volume. The request is {"folder", "volume": PATH, "home": the replica's
  * directory on the site's own volume}. */
-static int move(struct json_object *request, struct json_object *result, struct err *err)
+static int move_replica(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = store_open(&s, message_text(request, "folder"), false, err);
@@ -297,7 +298,7 @@ static int move(struct json_object *request, struct json_object *result, struct 
 }
 
 /* Resumes replication after the VM has failed back. The request is {"folder"}. */
-static int receive(struct json_object *request, struct json_object *result, struct err *err)
+static int resume_receiving(struct json_object *request, struct json_object *result, struct err *err)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = store_open(&s, message_text(request, "folder"), false, err);
@@ -308,22 +309,22 @@ static int receive(struct json_object *request, struct json_object *result, stru
 
 /* ---- requesting a planned failover (H1) ---- */
 
-static int beat(const struct store *s, struct json_object *request, struct err *err)
+static int refresh_failover_request(const struct store *s, struct json_object *request, struct err *err)
 {
-    struct wish w = {.number = s->wish,
-                     .memory = !get_bool(request, "memory")   ? WISH_SHUTDOWN
-                               : get_bool(request, "precopy") ? WISH_PRECOPY
-                                                              : WISH_MEMORY};
+    struct failover_request w = {.number = s->wish,
+                                 .memory = !get_bool(request, "memory")   ? FAILOVER_SHUTDOWN
+                                           : get_bool(request, "precopy") ? FAILOVER_PRECOPY
+                                                                          : FAILOVER_MEMORY};
     char site[4096];
 
-    store_site(s->folder, site);
+    store_site_dir(s->folder, site);
     (void)snprintf(w.uuid, sizeof w.uuid, "%s", s->uuid);
     return failover_request_refresh(site, &w, err);
 }
 
 /* Checks that the VM could resume here from its memory. The request is {"folder", "networks"}, and the
  * result is {"memory_mib"}. */
-static int fits(struct json_object *request, struct json_object *result, struct err *err)
+static int check_memory_compatible(struct json_object *request, struct json_object *result, struct err *err)
 {
     uint64_t memory_mib = 0;
     CLEANUP(store_close) struct store s = STORE_INIT;
@@ -338,19 +339,19 @@ static int fits(struct json_object *request, struct json_object *result, struct 
 
 /* Records a failover request. The request is {"folder", "memory": also move the memory, "precopy"}, and
  * the result is {"wish": the failover request's number}. */
-static int wish(struct json_object *request, struct json_object *result, struct err *err)
+static int request_failover(struct json_object *request, struct json_object *result, struct err *err)
 {
     char site[4096];
     CLEANUP(store_close) struct store s = STORE_INIT;
     int rc = store_open(&s, message_text(request, "folder"), false, err);
 
     if (rc == RC_OK) {
-        store_site(s.folder, site);
+        store_site_dir(s.folder, site);
         if (s.wanted == WANTED_NOT) { /* discard the reports on an earlier request */
             failover_request_remove(site, s.uuid);
         }
-        rc = store_wish(&s, err);
-        rc = rc == RC_OK ? beat(&s, request, err) : rc;
+        rc = store_request_failover(&s, err);
+        rc = rc == RC_OK ? refresh_failover_request(&s, request, err) : rc;
         put_int(result, "wish", (int64_t)s.wish);
     }
     return rc;
@@ -358,19 +359,20 @@ static int wish(struct json_object *request, struct json_object *result, struct 
 
 /* Polls a failover request, which is cancelled unless this is called repeatedly. The request is {"folder",
  * "wish", "memory"}, and the result is {"state": wanted, given or called-off, "ran", "said", "said_ms"}. */
-static int await(struct json_object *request, struct json_object *result, struct err *err)
+static int poll_failover(struct json_object *request, struct json_object *result, struct err *err)
 {
-    char site[4096], said[WISH_SAID];
+    char site[4096], said[FAILOVER_STATUS_SIZE];
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = store_look(&s, message_text(request, "folder"), err);
+    int rc = store_open_readonly(&s, message_text(request, "folder"), err);
     bool stands;
 
     if (rc != RC_OK) {
         return rc;
     }
-    stands = s.state == STORE_RECEIVING && s.wanted != WANTED_NOT && s.wish == the_wish(request);
-    rc = stands ? beat(&s, request, err) : RC_OK;
-    store_site(s.folder, site);
+    stands =
+        s.state == STORE_RECEIVING && s.wanted != WANTED_NOT && s.wish == requested_failover_number(request);
+    rc = stands ? refresh_failover_request(&s, request, err) : RC_OK;
+    store_site_dir(s.folder, site);
     put_int(result, "said_ms", failover_request_status(site, s.uuid, said));
     put_text(result, "said", said);
     put_text(result, "state", !stands ? "called-off" : s.wanted == WANTED_GIVEN ? "given" : "wanted");
@@ -381,7 +383,7 @@ static int await(struct json_object *request, struct json_object *result, struct
 
 /* Withdraws the failover request. Unless the VM was taken over, the primary site may start it again. The
  * request is {"folder", "taken"}. */
-static int unwish(struct json_object *request, struct json_object *result, struct err *err)
+static int withdraw_failover(struct json_object *request, struct json_object *result, struct err *err)
 {
     struct store s;
     char site[4096];
@@ -391,12 +393,12 @@ static int unwish(struct json_object *request, struct json_object *result, struc
     if (!get_bool(request, "taken")) {
         rc = store_open(&s, message_text(request, "folder"), false, err);
         if (rc == RC_OK) {
-            rc = store_call_off(&s, err);
+            rc = store_cancel_failover(&s, err);
             store_close(&s);
         }
     }
-    if (rc == RC_OK && store_look(&s, message_text(request, "folder"), err) == RC_OK) {
-        store_site(s.folder, site);
+    if (rc == RC_OK && store_open_readonly(&s, message_text(request, "folder"), err) == RC_OK) {
+        store_site_dir(s.folder, site);
         failover_request_remove(site, s.uuid);
         store_close(&s);
     }
@@ -408,13 +410,13 @@ static int unwish(struct json_object *request, struct json_object *result, struc
 static const struct {
     const char *name;
     int (*run)(struct json_object *request, struct json_object *result, struct err *err);
-} actions[] = {{"look", look},           {"take-over", take_over},
-               {"test", test},           {"test-end", test_end},
-               {"seed", seed},           {"move", move},
-               {"receive", receive},     {"fits", fits},
-               {"wish", wish},           {"await", await},
-               {"unwish", unwish},       {"backup", backup_make},
-               {"backups", backup_look}, {"restore", backup_restore}};
+} actions[] = {{"look", list_replicas},       {"take-over", take_over_replica},
+               {"test", create_test_copy},    {"test-end", delete_test_copy},
+               {"seed", seed_replica},        {"move", move_replica},
+               {"receive", resume_receiving}, {"fits", check_memory_compatible},
+               {"wish", request_failover},    {"await", poll_failover},
+               {"unwish", withdraw_failover}, {"backup", backup_create},
+               {"backups", backup_list},      {"restore", backup_restore}};
 
 static struct json_object *read_request(struct err *err)
 {
@@ -437,7 +439,7 @@ static struct json_object *read_request(struct err *err)
     return o;
 }
 
-static int answer(int rc, struct json_object *result, const struct err *err)
+static int print_answer(int rc, struct json_object *result, const struct err *err)
 {
     AUTO_JSON struct json_object *o = json_object_new_object();
     AUTO_JSON struct json_object *error = json_object_new_object();
@@ -472,5 +474,5 @@ int main(int argc, char **argv)
             json_object_put(request);
         }
     }
-    return answer(rc, result, &err);
+    return print_answer(rc, result, &err);
 }

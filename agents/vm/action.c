@@ -12,10 +12,10 @@
 #include "vm/images.h"
 #include "volume/volume_id.h"
 
-#define ROWS_MAX     64
-#define LOCK_WAIT_MS 5000
-#define ASKED_S      60 /* most guests shut down within this time */
-#define LOOK_MS      100
+#define ROWS_MAX        64
+#define LOCK_WAIT_MS    5000
+#define SHUTDOWN_WAIT_S 60 /* most guests shut down within this time */
+#define POLL_MS         100
 
 /* Global, because a process runs only one action and the callbacks of ocf.h and bounded.h take no
  * argument. */
@@ -23,7 +23,7 @@ static const struct action_row *const *all_rows;
 static struct action current;
 static int lock_fd = -1;
 
-static bool needs(const struct action *a, unsigned need)
+static bool action_has_need(const struct action *a, unsigned need)
 {
     return (a->row.needs & need) == need;
 }
@@ -58,7 +58,7 @@ int action_unmet_launch(struct action *a, enum action_unmet what)
     return rc;
 }
 
-static int unmet(struct action *a, enum action_unmet what)
+static int handle_unmet(struct action *a, enum action_unmet what)
 {
     int rc = a->row.unmet != NULL ? a->row.unmet(a, what) : action_unmet(a, what);
 
@@ -68,20 +68,21 @@ static int unmet(struct action *a, enum action_unmet what)
 
 static int open_local(struct action *a)
 {
-    if (needs(a, NEEDS_LIBVIRT) && virt_open(ocf_get("hypervisor"), false, &a->conn, &a->error) != RC_OK) {
-        return unmet(a, UNMET_LIBVIRT);
+    if (action_has_need(a, NEEDS_LIBVIRT) &&
+        virt_open(ocf_get("hypervisor"), false, &a->conn, &a->error) != RC_OK) {
+        return handle_unmet(a, UNMET_LIBVIRT);
     }
-    if (needs(a, NEEDS_DOMAIN) && virt_find(a->conn, vm.uuid, &a->dom) < 0) {
-        return unmet(a, UNMET_LOOKUP);
+    if (action_has_need(a, NEEDS_DOMAIN) && virt_find(a->conn, vm.uuid, &a->dom) < 0) {
+        return handle_unmet(a, UNMET_LOOKUP);
     }
     if (a->dom == NULL) {
-        return needs(a, NEEDS_RUNNING) ? unmet(a, UNMET_RUNNING) : OCF_SUCCESS;
+        return action_has_need(a, NEEDS_RUNNING) ? handle_unmet(a, UNMET_RUNNING) : OCF_SUCCESS;
     }
-    if (needs(a, NEEDS_LIVE_NAME)) {
+    if (action_has_need(a, NEEDS_LIVE_NAME)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", virDomainGetName(a->dom));
     }
-    if (needs(a, NEEDS_LIVE_XML) && vm_load_live(a->dom, &a->live, &a->error) != RC_OK) {
-        return unmet(a, UNMET_LIVE_XML);
+    if (action_has_need(a, NEEDS_LIVE_XML) && vm_load_live(a->dom, &a->live, &a->error) != RC_OK) {
+        return handle_unmet(a, UNMET_LIVE_XML);
     }
     return OCF_SUCCESS;
 }
@@ -95,7 +96,7 @@ static void close_local(struct action *a)
 
 static int run_with_remote(struct action *a)
 {
-    int rc = a->row.remote->open(a) == OCF_SUCCESS ? a->row.run(a) : unmet(a, UNMET_REMOTE);
+    int rc = a->row.remote->open(a) == OCF_SUCCESS ? a->row.run(a) : handle_unmet(a, UNMET_REMOTE);
 
     a->row.remote->close(a);
     return rc;
@@ -112,7 +113,7 @@ static int report_error(const struct action *a)
                     e->hint[0] != '\0' ? "; " : "", e->hint);
 }
 
-static int execute(void)
+static int execute_action(void)
 {
     struct action *a = &current;
     int rc = open_local(a);
@@ -129,12 +130,12 @@ static int execute(void)
 
 /* ---- the VM's lock ---- */
 
-void action_note_lock(void)
+void action_record_in_lock(void)
 {
     lock_note(lock_fd, ocf_action());
 }
 
-void action_note_stop(void)
+void action_record_stop(void)
 {
     lock_note(lock_fd, "stop");
 }
@@ -157,7 +158,7 @@ static int await_pending_stop(void)
     time_t noted;
 
     while (lock_last(ocf_get("lock_dir"), vm.uuid, note, sizeof note, &noted) && strstr(note, "(stop)") &&
-           labs(time(NULL) - noted) < ASKED_S && ocf_now_ms() < until) {
+           labs(time(NULL) - noted) < SHUTDOWN_WAIT_S && ocf_now_ms() < until) {
         int found = qemu_get(vm.uuid, &q);
 
         if (found == 0) {
@@ -170,7 +171,7 @@ static int await_pending_stop(void)
         if (found < 0 || qemu_began(q.pid) >= noted) {
             break; /* the stop was for an earlier QEMU process */
         }
-        ocf_sleep_ms(LOOK_MS);
+        ocf_sleep_ms(POLL_MS);
     }
     return OCF_SUCCESS;
 }
@@ -202,8 +203,8 @@ static int execute_locked(void)
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    action_note_lock();
-    return execute();
+    action_record_in_lock();
+    return execute_action();
 }
 
 /*
@@ -243,63 +244,64 @@ static int run_locked(const struct bounded_last *last)
 /* Reads and checks the action's parameters. Returns like a row's prepare(). */
 static int read_input(struct action *a)
 {
-    int rc = needs(a, NEEDS_IMAGE_GUARD) ? images_guard() : OCF_SUCCESS;
+    int rc = action_has_need(a, NEEDS_IMAGE_GUARD) ? images_check_last_copy() : OCF_SUCCESS;
 
-    if (rc == OCF_SUCCESS && needs(a, NEEDS_DEFINITION)) {
+    if (rc == OCF_SUCCESS && action_has_need(a, NEEDS_DEFINITION)) {
         rc = vm_configure();
-    } else if (rc == OCF_SUCCESS && needs(a, NEEDS_UUID)) {
+    } else if (rc == OCF_SUCCESS && action_has_need(a, NEEDS_UUID)) {
         rc = vm_identify();
     }
     for (size_t i = 0; rc == OCF_SUCCESS && i < ACTION_PARAMS_MAX && a->row.params[i] != NULL; i++) {
         rc = ocf_need(a->row.params[i]);
     }
-    if (rc == OCF_SUCCESS && needs(a, NEEDS_SAFE_DEFINITION)) {
+    if (rc == OCF_SUCCESS && action_has_need(a, NEEDS_SAFE_DEFINITION)) {
         rc = domain_safe(&vm.domain, &a->error);
     }
-    if (rc == OCF_SUCCESS && needs(a, NEEDS_PATHS)) {
-        rc = paths_read(&a->paths, needs(a, NEEDS_PATH_PAIRS), &a->error);
+    if (rc == OCF_SUCCESS && action_has_need(a, NEEDS_PATHS)) {
+        rc = paths_read(&a->paths, action_has_need(a, NEEDS_PATH_PAIRS), &a->error);
     }
     return rc == OCF_SUCCESS && a->row.prepare != NULL ? a->row.prepare(a) : rc;
 }
 
-static int supervise(struct action *a)
+static int run_supervised(struct action *a)
 {
     const struct action_row *row = &a->row;
 
     if (row->silence_ms != 0) {
         bounded_by_silence_if_long(row->silence_ms, row->hangs);
     }
-    if (needs(a, NEEDS_LOCK)) {
+    if (action_has_need(a, NEEDS_LOCK)) {
         return run_locked(row->last_resort.fn != NULL ? &row->last_resort : NULL);
     }
     if (row->hangs != NULL) {
-        return bounded_run(execute, BOUNDED_KILL, row->hangs, NULL);
+        return bounded_run(execute_action, BOUNDED_KILL, row->hangs, NULL);
     }
-    assert(!needs(a, NEEDS_LIBVIRT) && row->remote == NULL); /* without a child, they could hang the agent */
-    return execute();
+    assert(!action_has_need(a, NEEDS_LIBVIRT) &&
+           row->remote == NULL); /* without a child, they could hang the agent */
+    return execute_action();
 }
 
-static int perform(struct action *a)
+static int perform_action(struct action *a)
 {
     int rc = read_input(a);
 
     if (rc != OCF_SUCCESS) {
         return rc < 0 ? ocf_fail_err(OCF_ERR_CONFIGURED, &a->error) : rc;
     }
-    if (needs(a, NEEDS_LAUNCHER)) {
+    if (action_has_need(a, NEEDS_LAUNCHER)) {
         (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     }
-    if (needs(a, NEEDS_NO_PENDING_STOP) && await_pending_stop() != OCF_SUCCESS) {
+    if (action_has_need(a, NEEDS_NO_PENDING_STOP) && await_pending_stop() != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }
-    rc = supervise(a);
+    rc = run_supervised(a);
     if (a->row.finish != NULL) {
         a->row.finish(a, rc);
     }
     return rc;
 }
 
-static int dispatch(void)
+static int dispatch_action(void)
 {
     const struct action_row *const *row = all_rows;
     int rc;
@@ -308,7 +310,7 @@ static int dispatch(void)
         row++;
     }
     current.row = **row;
-    rc = perform(&current);
+    rc = perform_action(&current);
     paths_fini(&current.paths);
     return rc;
 }
@@ -323,8 +325,8 @@ int action_main(const struct ocf_agent *agent, const struct action_row *const *r
     for (size_t i = 0; i < n; i++) {
         const struct action_row *row = rows[i];
 
-        table[i] =
-            (struct ocf_action){row->name, row->timeout_s, row->interval_s, dispatch, row->description};
+        table[i] = (struct ocf_action){row->name, row->timeout_s, row->interval_s, dispatch_action,
+                                       row->description};
     }
     all_rows = rows;
     complete = *agent;

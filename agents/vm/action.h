@@ -136,9 +136,9 @@ int action_unmet(struct action *a, enum action_unmet what);
 int action_unmet_launch(struct action *a, enum action_unmet what);
 
 /* Records this action and the current time in the VM's lock file, for NEEDS_NO_PENDING_STOP and cause.h. */
-void action_note_lock(void);
+void action_record_in_lock(void);
 /* Records that this action has stopped the VM, so that cause.h does not blame an operator. */
-void action_note_stop(void);
+void action_record_stop(void);
 /* Records that this action has stopped the VM for a cause that cause.h must report. */
 void action_note_end(const char *cause);
 

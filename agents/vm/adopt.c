@@ -50,7 +50,7 @@ static void keep_tpm(virDomainPtr dom)
  * another host (S1). A running VM continues as a transient domain, like all VMs that the cluster starts.
  * The definition stays if removing it would lose a managed save, snapshot metadata or TPM state.
  */
-static void undefine(virDomainPtr dom)
+static void undefine_in_libvirt(virDomainPtr dom)
 {
     if (virDomainIsPersistent(dom) != 1) {
         keep_tpm(dom);
@@ -77,13 +77,13 @@ bool vm_adopt(virDomainPtr dom)
         ocf_say("note: cannot disable libvirt autostart for the VM: %s", virt_why());
         return false;
     }
-    undefine(dom);
+    undefine_in_libvirt(dom);
     return true;
 }
 
 /* Also handles a stopped VM, because libvirt's autostart at the next boot could make the VM run twice
  * (S1). */
-static int adopt(struct action *a)
+static int run_adopt(struct action *a)
 {
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(a->conn, vm.uuid);
 
@@ -99,7 +99,7 @@ const struct action_row action_adopt = {
     .description = "takes control of a VM that was defined in libvirt outside the cluster. Disables libvirt "
                    "autostart for the VM. If the VM is running, also marks it as managed by clusterd.",
     .needs = NEEDS_UUID | NEEDS_LOCK | NEEDS_LIBVIRT,
-    .run = adopt,
+    .run = run_adopt,
 };
 
 /* ---- dump: the XML of any domain, on this host or another ---- */
@@ -112,7 +112,7 @@ static int by_name(const void *a, const void *b)
 }
 
 /* Reports that the requested domain does not exist, and lists the domains that libvirt has. */
-static int fail_unknown(virConnectPtr conn)
+static int fail_unknown_domain(virConnectPtr conn)
 {
     AUTO_FREE virDomainPtr *doms = NULL;
     CLEANUP(buf_fini) struct buf names = BUF_INIT;
@@ -137,7 +137,7 @@ static int fail_unknown(virConnectPtr conn)
 
 /* Refuses a stopped VM with a managed save image. A later start from that image would combine old memory
  * with newer disks (S7). */
-static int check_saved(virDomainPtr dom)
+static int check_no_managed_save(virDomainPtr dom)
 {
     if (virDomainIsActive(dom) == 1 || virDomainHasManagedSaveImage(dom, 0) != 1) {
         return OCF_SUCCESS;
@@ -161,7 +161,7 @@ static int print_xml(virDomainPtr dom)
                           virt_why());
 }
 
-static int dump(struct action *a)
+static int run_dump(struct action *a)
 {
     const char *domain = ocf_get("domain");
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByName(a->conn, domain);
@@ -169,9 +169,9 @@ static int dump(struct action *a)
 
     dom = dom != NULL ? dom : virDomainLookupByUUIDString(a->conn, domain);
     if (dom == NULL) {
-        return fail_unknown(a->conn);
+        return fail_unknown_domain(a->conn);
     }
-    rc = check_saved(dom);
+    rc = check_no_managed_save(dom);
     return rc == OCF_SUCCESS ? print_xml(dom) : rc;
 }
 
@@ -183,5 +183,5 @@ const struct action_row action_dump = {
     .needs = NEEDS_LIBVIRT,
     .params = {"domain"},
     .hangs = "libvirtd",
-    .run = dump,
+    .run = run_dump,
 };

@@ -33,7 +33,7 @@ static bool is_remote_ipv6(const unsigned char *bytes)
 
 /* Writes the address to out in canonical form. Returns false for an invalid, loopback, link-local or
  * multicast address. */
-static bool is_remote(int family, const char *text, char out[SUBNET_ADDRESS])
+static bool parse_unicast_address(int family, const char *text, char out[SUBNET_ADDRESS])
 {
     struct in6_addr a = IN6ADDR_ANY_INIT;
     const unsigned char *b = a.s6_addr;
@@ -54,7 +54,7 @@ static unsigned add_addresses(json_object *interface, int family, char (*out)[SU
                            : NULL;
 
     for (size_t i = 0; i < list_length(all) && n < APP_ADDRESSES_MAX; i++) {
-        n += is_remote(family, get_text(json_object_array_get_idx(all, i), "ip-address"), out[n]);
+        n += parse_unicast_address(family, get_text(json_object_array_get_idx(all, i), "ip-address"), out[n]);
     }
     return n;
 }

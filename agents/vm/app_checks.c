@@ -28,8 +28,9 @@ struct result {
     char text[160];
 };
 
-static struct result result(enum verdict verdict, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static struct result result(enum verdict verdict, const char *fmt, ...)
+static struct result make_result(enum verdict verdict, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+static struct result make_result(enum verdict verdict, const char *fmt, ...)
 {
     struct result r = {.verdict = verdict};
     va_list ap;
@@ -59,7 +60,7 @@ static int await_socket(int fd, short events, long until)
     return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 ? error : errno;
 }
 
-static struct result request(int fd, const struct app_check *check, const char *where, long until)
+static struct result probe_http(int fd, const struct app_check *check, const char *where, long until)
 {
     char text[APP_CHECK_SIZE + 200];
     int len = snprintf(text, sizeof text,
@@ -75,13 +76,13 @@ static struct result request(int fd, const struct app_check *check, const char *
     text[got] = '\0';
     status = app_http_status(text);
     if (status == 0) {
-        return result(FAILED, "%s sent no HTTP response: %s", where,
-                      error != 0 ? strerror(error)
-                      : got == 0 ? "connection closed"
-                                 : "not an HTTP status line");
+        return make_result(FAILED, "%s sent no HTTP response: %s", where,
+                           error != 0 ? strerror(error)
+                           : got == 0 ? "connection closed"
+                                      : "not an HTTP status line");
     }
-    return result(status >= 200 && status < 400 ? PASSED : FAILED, "%s answered with HTTP status %d", where,
-                  status);
+    return make_result(status >= 200 && status < 400 ? PASSED : FAILED, "%s answered with HTTP status %d",
+                       where, status);
 }
 
 static struct result probe_address(const struct app_check *check, const char *address)
@@ -96,20 +97,20 @@ static struct result probe_address(const struct app_check *check, const char *ad
     (void)snprintf(port, sizeof port, "%u", check->port);
     (void)snprintf(where, sizeof where, strchr(address, ':') != NULL ? "[%s]:%s" : "%s:%s", address, port);
     if (getaddrinfo(address, port, &hints, &to) != 0) {
-        return result(UNKNOWN, "'%s' is not an IP address", address);
+        return make_result(UNKNOWN, "'%s' is not an IP address", address);
     }
     fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     error = fd >= 0 && connect(fd, to->ai_addr, to->ai_addrlen) == 0 ? 0 : errno;
     freeaddrinfo(to);
     if (error != 0 && error != EINPROGRESS && error != ECONNREFUSED) { /* no packet has left this host */
-        return result(UNKNOWN, "this host cannot connect to %s: %s", where, strerror(error));
+        return make_result(UNKNOWN, "this host cannot connect to %s: %s", where, strerror(error));
     }
     error = error == EINPROGRESS ? await_socket(fd, POLLOUT, until) : error;
     if (error != 0) {
-        return result(FAILED, "cannot connect to %s: %s", where, strerror(error));
+        return make_result(FAILED, "cannot connect to %s: %s", where, strerror(error));
     }
-    return check->kind == APP_CHECK_HTTP ? request(fd, check, where, until)
-                                         : result(PASSED, "%s accepted a connection", where);
+    return check->kind == APP_CHECK_HTTP ? probe_http(fd, check, where, until)
+                                         : make_result(PASSED, "%s accepted a connection", where);
 }
 
 /* Gets the path of the file with the address at which the check last passed. That address is used if the
@@ -119,7 +120,7 @@ static void address_file(const char *uuid, char path[PATH_MAX])
     (void)snprintf(path, PATH_MAX, "%s/%s.address", ocf_get("lock_dir"), uuid);
 }
 
-static void remember(const char *uuid, const char *address)
+static void save_last_address(const char *uuid, const char *address)
 {
     char path[PATH_MAX];
     AUTO_FCLOSE FILE *f = NULL;
@@ -131,7 +132,7 @@ static void remember(const char *uuid, const char *address)
     }
 }
 
-static unsigned recall(const char *uuid, char address[SUBNET_ADDRESS])
+static unsigned load_last_address(const char *uuid, char address[SUBNET_ADDRESS])
 {
     char path[PATH_MAX];
     AUTO_FCLOSE FILE *f = NULL;
@@ -149,15 +150,15 @@ static struct result probe_guest(virDomainPtr dom, const char *uuid, const struc
     char address[APP_ADDRESSES_MAX][SUBNET_ADDRESS];
     unsigned n = xml != NULL ? app_guest_addresses(reply, xml, address) : 0;
     struct result best =
-        result(UNKNOWN, "the guest agent reports no address; start it, or add one to the check");
+        make_result(UNKNOWN, "the guest agent reports no address; start it, or add one to the check");
 
-    n = n > 0 ? n : recall(uuid, address[0]);
+    n = n > 0 ? n : load_last_address(uuid, address[0]);
     for (unsigned i = 0; i < n && best.verdict != PASSED; i++) {
         struct result r = probe_address(check, address[i]);
 
         best = i == 0 || r.verdict < best.verdict ? r : best;
         if (r.verdict == PASSED) {
-            remember(uuid, address[i]);
+            save_last_address(uuid, address[i]);
         }
     }
     return best;
@@ -167,8 +168,8 @@ static struct result probe_guest(virDomainPtr dom, const char *uuid, const struc
 
 /* Runs a guest agent command and returns its "return" value, which the caller owns. On failure, returns
  * NULL and sets *failure. */
-static json_object *ask_agent(virDomainPtr dom, const char *command, json_object *arguments,
-                              struct result *failure)
+static json_object *run_guest_agent_command(virDomainPtr dom, const char *command, json_object *arguments,
+                                            struct result *failure)
 {
     AUTO_JSON json_object *request = json_object_new_object();
     AUTO_JSON json_object *answer = NULL;
@@ -181,15 +182,15 @@ static json_object *ask_agent(virDomainPtr dom, const char *command, json_object
         enum guest_agent_failure why = guest_agent_failure(virGetLastError());
         AUTO_FREE char *xml = NULL;
 
-        *failure = result(UNKNOWN, "the guest agent did not run the program: %s", virt_why());
+        *failure = make_result(UNKNOWN, "the guest agent did not run the program: %s", virt_why());
         xml = why == GUEST_AGENT_NO_REPLY ? virDomainGetXMLDesc(dom, 0) : NULL;
         if (xml != NULL && strstr(xml, GUEST_AGENT_CONNECTED) != NULL) { /* else it was stopped cleanly */
-            *failure = result(FAILED, "the guest agent does not respond");
+            *failure = make_result(FAILED, "the guest agent does not respond");
         }
         return NULL;
     }
     answer = json_tokener_parse(reply);
-    *failure = result(UNKNOWN, "the guest agent sent an invalid reply");
+    *failure = make_result(UNKNOWN, "the guest agent sent an invalid reply");
     return json_object_get(json_object_object_get(answer, "return"));
 }
 
@@ -211,7 +212,8 @@ static struct result probe_program(virDomainPtr dom, const struct app_check *che
 {
     long until = ocf_now_ms() + APP_CHECK_MS;
     struct result failure;
-    AUTO_JSON json_object *started = ask_agent(dom, "guest-exec", exec_arguments(check->target), &failure);
+    AUTO_JSON json_object *started =
+        run_guest_agent_command(dom, "guest-exec", exec_arguments(check->target), &failure);
 
     while (started != NULL && ocf_now_ms() < until) {
         json_object *pid = json_object_new_object(), *code = NULL;
@@ -219,19 +221,19 @@ static struct result probe_program(virDomainPtr dom, const struct app_check *che
 
         ocf_sleep_ms(POLL_MS);
         put_json(pid, "pid", json_object_get(json_object_object_get(started, "pid")));
-        status = ask_agent(dom, "guest-exec-status", pid, &failure);
+        status = run_guest_agent_command(dom, "guest-exec-status", pid, &failure);
         if (status == NULL) {
             return failure;
         }
         if (json_object_object_get_ex(status, "exitcode", &code)) {
-            return result(json_object_get_int(code) == 0 ? PASSED : FAILED,
-                          "the program exited with status %d", json_object_get_int(code));
+            return make_result(json_object_get_int(code) == 0 ? PASSED : FAILED,
+                               "the program exited with status %d", json_object_get_int(code));
         }
         if (json_object_get_boolean(json_object_object_get(status, "exited"))) {
-            return result(FAILED, "the program was terminated by a signal");
+            return make_result(FAILED, "the program was terminated by a signal");
         }
     }
-    return started != NULL ? result(FAILED, "the program did not exit within %d s", APP_CHECK_MS / 1000)
+    return started != NULL ? make_result(FAILED, "the program did not exit within %d s", APP_CHECK_MS / 1000)
                            : failure;
 }
 
@@ -248,22 +250,23 @@ static struct result probe_vm(virConnectPtr *conn, const char *uuid, const struc
     struct result r;
 
     if (*conn == NULL && virt_open(ocf_get("hypervisor"), false, conn, NULL) != RC_OK) {
-        return result(UNKNOWN, "libvirtd is not responding");
+        return make_result(UNKNOWN, "libvirtd is not responding");
     }
     dom = virDomainLookupByUUIDString(*conn, uuid);
     if (dom == NULL) {
-        return result(UNKNOWN, "the VM is not running");
+        return make_result(UNKNOWN, "the VM is not running");
     }
     r = check->kind == APP_CHECK_AGENT ? probe_program(dom, check)
         : check->address[0] != '\0'    ? probe_address(check, check->address)
                                        : probe_guest(dom, uuid, check);
-    return r.verdict == FAILED && virt_state(dom) != VIRT_RUNNING ? result(UNKNOWN, "the VM is not running")
-                                                                  : r;
+    return r.verdict == FAILED && virt_state(dom) != VIRT_RUNNING
+               ? make_result(UNKNOWN, "the VM is not running")
+               : r;
 }
 
 /* A worker thread that runs checks until none are left. Each thread has its own connection: see
  * virt_beside(). */
-static void *work(void *arg)
+static void *check_worker(void *arg)
 {
     static const char *const words[] = {"passed", "failed", "unknown"};
     struct work *w = arg;
@@ -283,7 +286,7 @@ static void *work(void *arg)
             return NULL;
         }
         r = app_check_parse(text, &check) ? probe_vm(&conn, uuid, &check)
-                                          : result(UNKNOWN, "expected " APP_CHECK_FORMS);
+                                          : make_result(UNKNOWN, "expected " APP_CHECK_FORMS);
         (void)pthread_mutex_lock(&w->mutex);
         printf("check %s %s %s\n", uuid, words[r.verdict], r.text);
         (void)fflush(stdout); /* keeps the results so far after a timeout */
@@ -299,9 +302,9 @@ static int probe_all(void)
 
     for (const char *at = strchr(ocf_get("checks"), '\n'); at != NULL && at[1] != '\0' && n < THREADS - 1;
          at = strchr(at + 1, '\n')) {
-        n += pthread_create(&thread[n], NULL, work, &w) == 0;
+        n += pthread_create(&thread[n], NULL, check_worker, &w) == 0;
     }
-    (void)work(&w);
+    (void)check_worker(&w);
     while (n > 0) {
         (void)pthread_join(thread[--n], NULL);
     }

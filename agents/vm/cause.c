@@ -29,19 +29,19 @@ static const struct {
 #undef X
 };
 
-const char *cause_word(enum cause_kind kind)
+const char *cause_keyword(enum cause_kind kind)
 {
     return causes[kind].word;
 }
 
-static void set(struct cause *c, enum cause_kind kind)
+static void set_cause(struct cause *c, enum cause_kind kind)
 {
     c->kind = kind;
     (void)snprintf(c->text, sizeof c->text, "%s", causes[kind].text);
 }
 
 /* What the domain's log says about the last QEMU run. */
-struct life {
+struct last_run {
     char reason[32];       /* libvirt's shutdown reason */
     int signal;            /* the signal that terminated QEMU; 0: none */
     long pid;              /* the process that sent the signal */
@@ -52,7 +52,7 @@ struct life {
 
 /* Returns true for a message from QEMU itself. Excludes libvirt's lines, the command line, and QEMU's
  * startup warnings. */
-static bool is_qemus(const char *line)
+static bool is_qemu_message(const char *line)
 {
     size_t len = strlen(line);
 
@@ -61,7 +61,7 @@ static bool is_qemus(const char *line)
 }
 
 /* Returns the log line without its timestamp and program name. */
-static const char *bare(const char *line)
+static const char *strip_log_prefix(const char *line)
 {
     const char *colon = strstr(line, ": "), *qemu = strstr(line, "qemu");
 
@@ -74,25 +74,25 @@ static bool is_kvm_error(const char *line)
            strstr(line, "kvm run failed") != NULL;
 }
 
-static void read_line(char *line, struct life *life)
+static void parse_log_line(char *line, struct last_run *life)
 {
     static const char shut[] = ": shutting down, reason=", term[] = ": terminating on signal ";
     const char *said = strstr(line, shut), *ended = strstr(line, term);
 
     if (is_kvm_error(line)) {
-        (void)snprintf(life->kvm, sizeof life->kvm, "%.*s", LINE_SHOWN - 1, bare(line));
+        (void)snprintf(life->kvm, sizeof life->kvm, "%.*s", LINE_SHOWN - 1, strip_log_prefix(line));
     }
     if (said != NULL) {
         (void)snprintf(life->reason, sizeof life->reason, "%s", said + sizeof shut - 1);
     } else if (ended != NULL) {
         (void)sscanf(ended + sizeof term - 1, "%d from pid %ld (%63[^)]", &life->signal, &life->pid,
                      life->who);
-    } else if (life->reason[0] == '\0' && is_qemus(line)) {
-        (void)snprintf(life->last, sizeof life->last, "%s", bare(line));
+    } else if (life->reason[0] == '\0' && is_qemu_message(line)) {
+        (void)snprintf(life->last, sizeof life->last, "%s", strip_log_prefix(line));
     }
 }
 
-static void read_life(const char *log, struct life *life)
+static void parse_last_run(const char *log, struct last_run *life)
 {
     const char *begin = log;
     char line[1024];
@@ -105,19 +105,19 @@ static void read_life(const char *log, struct life *life)
         size_t len = strcspn(begin, "\n");
 
         (void)snprintf(line, sizeof line, "%.*s", (int)(len < sizeof line ? len : sizeof line - 1), begin);
-        read_line(line, life);
+        parse_log_line(line, life);
         begin += len + (begin[len] == '\n');
     }
 }
 
-static bool by_libvirt(const struct life *life)
+static bool signalled_by_libvirt(const struct last_run *life)
 {
     return strstr(life->who, "libvirtd") != NULL || strstr(life->who, "virtqemud") != NULL;
 }
 
-static void killed(const struct life *life, struct cause *c)
+static void set_killed_cause(const struct last_run *life, struct cause *c)
 {
-    set(c, life->pid == 1 ? CAUSE_HOST : CAUSE_KILLED);
+    set_cause(c, life->pid == 1 ? CAUSE_HOST : CAUSE_KILLED);
     if (life->pid == 1) {
         (void)snprintf(c->text, sizeof c->text,
                        "systemd on the host terminated QEMU (signal %d), as happens during a host shutdown",
@@ -130,7 +130,7 @@ static void killed(const struct life *life, struct cause *c)
     }
 }
 
-void cause_in_log(const char *log, struct cause *c)
+void cause_from_domain_log(const char *log, struct cause *c)
 {
     static const struct {
         const char *reason;
@@ -138,19 +138,19 @@ void cause_in_log(const char *log, struct cause *c)
     } said[] = {{"shutdown", CAUSE_SHUTDOWN}, {"destroyed", CAUSE_DESTROYED}, {"saved", CAUSE_SAVED},
                 {"migrated", CAUSE_MOVED},    {"crashed", CAUSE_CRASHED},     {"daemon", CAUSE_CRASHED},
                 {"failed", CAUSE_NO_LIFE}};
-    struct life life;
+    struct last_run life;
 
-    read_life(log, &life);
-    set(c, CAUSE_UNKNOWN);
+    parse_last_run(log, &life);
+    set_cause(c, CAUSE_UNKNOWN);
     for (size_t i = 0; i < sizeof said / sizeof *said; i++) {
         if (strcmp(life.reason, said[i].reason) == 0) {
-            set(c, said[i].kind);
+            set_cause(c, said[i].kind);
         }
     }
-    if (c->kind != CAUSE_NO_LIFE && life.signal != 0 && !by_libvirt(&life)) {
-        killed(&life, c);
+    if (c->kind != CAUSE_NO_LIFE && life.signal != 0 && !signalled_by_libvirt(&life)) {
+        set_killed_cause(&life, c);
     } else if (c->kind == CAUSE_CRASHED && life.signal != 0) {
-        set(c, CAUSE_PANICKED); /* the guest crashed, and libvirt terminated QEMU */
+        set_cause(c, CAUSE_PANICKED); /* the guest crashed, and libvirt terminated QEMU */
     } else if (c->kind == CAUSE_CRASHED && life.last[0] != '\0') {
         (void)snprintf(c->text, sizeof c->text, "QEMU crashed or was killed; its last log line was: %s",
                        life.last);
@@ -160,42 +160,42 @@ void cause_in_log(const char *log, struct cause *c)
 bool cause_last_line(const char *name, char *line, size_t size)
 {
     char log[ENDING_TAIL];
-    struct life life;
+    struct last_run life;
     time_t ended;
 
     if (!ending_tail(name, log, sizeof log, &ended)) {
         return false;
     }
-    read_life(log, &life);
+    parse_last_run(log, &life);
     (void)snprintf(line, size, "%s", life.last);
     return life.last[0] != '\0';
 }
 
-bool cause_is_guests(const char *list, time_t listed, const char *uuid, time_t began, time_t ended)
+bool cause_is_libvirt_guests(const char *list, time_t listed, const char *uuid, time_t began, time_t ended)
 {
     return strcasestr(list, uuid) != NULL && listed >= began && ended >= listed && ended - listed <= GUESTS_S;
 }
 
-static bool by_guests(const char *uuid, time_t began, time_t ended)
+static bool stopped_by_libvirt_guests(const char *uuid, time_t began, time_t ended)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct stat st;
 
     return stat(GUESTS_LIST, &st) == 0 && files_read(GUESTS_LIST, LIST_MAX, &b, NULL) == RC_OK &&
-           cause_is_guests((const char *)b.data, st.st_mtime, uuid, began, ended);
+           cause_is_libvirt_guests((const char *)b.data, st.st_mtime, uuid, began, ended);
 }
 
 /* Refines the cause of a crash from the kernel log, because QEMU had no time to log anything. */
-static void ask_kernel(const char *name, time_t ended, struct cause *c)
+static void refine_from_kernel_log(const char *name, time_t ended, struct cause *c)
 {
     char line[LINE_SHOWN];
 
-    switch (kernlog_of(name, ended, line, sizeof line)) {
+    switch (kernlog_find_on_host(name, ended, line, sizeof line)) {
     case KERNLOG_MEMORY:
-        set(c, CAUSE_MEMORY);
+        set_cause(c, CAUSE_MEMORY);
         break;
     case KERNLOG_LIMIT:
-        set(c, CAUSE_MEMORY);
+        set_cause(c, CAUSE_MEMORY);
         (void)snprintf(c->text, sizeof c->text,
                        "QEMU exceeded the memory limit of its cgroup, and the kernel killed it");
         break;
@@ -208,7 +208,7 @@ static void ask_kernel(const char *name, time_t ended, struct cause *c)
 }
 
 /* Returns true if the lock file's note shows that one of our agents saved or migrated the VM. */
-static bool is_ours(const char *note, const struct cause *c)
+static bool stopped_by_our_agent(const char *note, const struct cause *c)
 {
     return (c->kind == CAUSE_SAVED && strstr(note, "(save)") != NULL) ||
            (c->kind == CAUSE_MOVED && strstr(note, "(migrate_to)") != NULL);
@@ -217,10 +217,10 @@ static bool is_ours(const char *note, const struct cause *c)
 /* QEMU logs KVM's error, and then many lines of registers. */
 void cause_of_internal_error(const char *log, struct cause *c)
 {
-    struct life life;
+    struct last_run life;
 
-    read_life(log, &life);
-    set(c, CAUSE_INTERNAL_ERROR);
+    parse_last_run(log, &life);
+    set_cause(c, CAUSE_INTERNAL_ERROR);
     if (life.kvm[0] != '\0') {
         (void)snprintf(c->text, sizeof c->text, "%s; QEMU's log says: %s", causes[c->kind].text, life.kvm);
     }
@@ -231,7 +231,7 @@ bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct
     char log[ENDING_TAIL], last[128];
     time_t ended = 0, noted, began;
 
-    set(c, CAUSE_UNKNOWN);
+    set_cause(c, CAUSE_UNKNOWN);
     if (!lock_last(lock_dir, uuid, last, sizeof last, &noted)) {
         noted = ending_boot_time();
     }
@@ -245,15 +245,16 @@ bool cause_find(const char *lock_dir, const char *uuid, const char *name, struct
     if (ended < noted) {
         return true; /* the log is from an earlier run */
     }
-    cause_in_log(log, c);
-    if (c->kind == CAUSE_DESTROYED && strstr(last, cause_word(CAUSE_INTERNAL_ERROR)) != NULL) {
+    cause_from_domain_log(log, c);
+    if (c->kind == CAUSE_DESTROYED && strstr(last, cause_keyword(CAUSE_INTERNAL_ERROR)) != NULL) {
         cause_of_internal_error(log, c); /* failed_guest.h has stopped it */
     } else if (c->kind == CAUSE_CRASHED) {
-        ask_kernel(name, ended, c);
-    } else if ((c->kind == CAUSE_SHUTDOWN || c->kind == CAUSE_SAVED) && by_guests(uuid, began, ended)) {
-        set(c, CAUSE_HOST);
+        refine_from_kernel_log(name, ended, c);
+    } else if ((c->kind == CAUSE_SHUTDOWN || c->kind == CAUSE_SAVED) &&
+               stopped_by_libvirt_guests(uuid, began, ended)) {
+        set_cause(c, CAUSE_HOST);
     }
-    return c->kind != CAUSE_NO_LIFE && !is_ours(last, c);
+    return c->kind != CAUSE_NO_LIFE && !stopped_by_our_agent(last, c);
 }
 
 /* ---- the kernel log ---- */
@@ -295,7 +296,7 @@ static bool is_scope_of(const char *scope, const char *name)
                                                     "0123456789") == NULL);
 }
 
-static enum kernlog_said read_text(const char *text, const char *name)
+static enum kernlog_verdict classify_kernel_message(const char *text, const char *name)
 {
     if (strncmp(text, "oom-kill:", 9) == 0) {
         const char *scope = strstr(text, "machine-qemu"), *group = strstr(text, "task_memcg=");
@@ -312,15 +313,15 @@ static enum kernlog_said read_text(const char *text, const char *name)
                : KERNLOG_NOTHING;
 }
 
-enum kernlog_said kernlog_find(const char *records, const char *name, long long at_us, long long slack_us,
-                               char *line, size_t size)
+enum kernlog_verdict kernlog_find(const char *records, const char *name, long long at_us, long long slack_us,
+                                  char *line, size_t size)
 {
-    enum kernlog_said found = KERNLOG_NOTHING;
+    enum kernlog_verdict found = KERNLOG_NOTHING;
     char text[1024];
 
     for (const char *at = records, *nl; *at != '\0'; at = nl + (*nl == '\n')) {
         const char *semi = strchr(at, ';');
-        enum kernlog_said said;
+        enum kernlog_verdict said;
         long long us;
 
         nl = at + strcspn(at, "\n");
@@ -329,7 +330,7 @@ enum kernlog_said kernlog_find(const char *records, const char *name, long long 
             continue;
         }
         (void)snprintf(text, sizeof text, "%.*s", (int)(nl - semi - 1), semi + 1);
-        said = read_text(text, name);
+        said = classify_kernel_message(text, name);
         if (said != KERNLOG_NOTHING) {
             found = said;
             (void)snprintf(line, size, "%s", text);
@@ -364,7 +365,7 @@ static void read_records(struct buf *out)
     buf_u8(out, 0);
 }
 
-enum kernlog_said kernlog_of(const char *name, time_t ended, char *line, size_t size)
+enum kernlog_verdict kernlog_find_on_host(const char *name, time_t ended, char *line, size_t size)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct timespec up = {0, 0};

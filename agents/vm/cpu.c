@@ -88,7 +88,7 @@ void cpu_find_text(const char *xml, const char *path, char *out, size_t size)
     cpu_find(xml, path, copy_text, &(struct text_buffer){out, size});
 }
 
-static bool matches(const char *xml, const char *path)
+static bool xml_matches_path(const char *xml, const char *path)
 {
     char text[2];
 
@@ -153,7 +153,8 @@ bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host)
         return false;
     }
     cpu_features(conn, type, model, cpu_words_add, &host->features);
-    if (matches(for_domains, "/domainCapabilities/domain[.='kvm']")) { /* emulation needs no address bits */
+    if (xml_matches_path(for_domains,
+                         "/domainCapabilities/domain[.='kvm']")) { /* emulation needs no address bits */
         capabilities = virConnectGetCapabilities(conn);
     }
     if (capabilities != NULL) {
@@ -164,7 +165,7 @@ bool cpu_read_host(virConnectPtr conn, const char *type, struct cpu *host)
 
 static bool passes_host_through(const char *cpu_xml)
 {
-    return matches(cpu_xml, "/cpu/@mode[.='host-passthrough' or .='maximum']");
+    return xml_matches_path(cpu_xml, "/cpu/@mode[.='host-passthrough' or .='maximum']");
 }
 
 /* A host-passthrough guest has all of its host's features, except those that its definition disables. QEMU
@@ -174,7 +175,7 @@ static void add_host_features(const char *cpu_xml, const struct cpu *host, struc
     CLEANUP(cpu_words_fini) struct cpu_words hidden = {.count = 0};
 
     cpu_find(cpu_xml, DISABLED_FEATURES, cpu_words_add, &hidden);
-    if (!matches(cpu_xml, "/cpu/@migratable[.='off'] | " REQUIRED_FEATURES "[.='invtsc']")) {
+    if (!xml_matches_path(cpu_xml, "/cpu/@migratable[.='off'] | " REQUIRED_FEATURES "[.='invtsc']")) {
         cpu_words_add("invtsc", &hidden);
     }
     for (size_t i = 0; i < host->features.count; i++) {
@@ -205,8 +206,8 @@ static void add_model_features(virConnectPtr conn, const struct domain *live, co
 /* QEMU gives a host-passthrough guest its host's address bits, unless the definition sets a number. */
 static bool takes_host_bits(const char *cpu_xml)
 {
-    if (matches(cpu_xml, "/cpu/maxphysaddr/@mode")) {
-        return matches(cpu_xml, "/cpu/maxphysaddr/@mode[.='passthrough']");
+    if (xml_matches_path(cpu_xml, "/cpu/maxphysaddr/@mode")) {
+        return xml_matches_path(cpu_xml, "/cpu/maxphysaddr/@mode[.='passthrough']");
     }
     return passes_host_through(cpu_xml);
 }
@@ -272,8 +273,8 @@ int cpu_check_reported(virConnectPtr conn, const char *words, struct err *e)
 /* Without the attribute, libvirt checks the CPU only of KVM domains. */
 static bool is_checked_at_start(const struct domain *d)
 {
-    if (matches(d->cpu_xml, "/cpu/@check")) {
-        return !matches(d->cpu_xml, "/cpu/@check[.='none']");
+    if (xml_matches_path(d->cpu_xml, "/cpu/@check")) {
+        return !xml_matches_path(d->cpu_xml, "/cpu/@check[.='none']");
     }
     return strcmp(d->type, "kvm") == 0;
 }

@@ -71,10 +71,10 @@ static void drop_old_mode(xmlNode *cpu)
 
     (void)xmlUnsetProp(cpu, X("migratable"));
     if (has_attribute(cache, "mode", "passthrough")) {
-        xml_drop(cache);
+        xml_remove_element(cache);
     }
     if (vendor != NULL) {
-        xml_drop(vendor);
+        xml_remove_element(vendor);
     }
 }
 

@@ -20,12 +20,12 @@
  * Compares a running VM with its definition, to detect changes such as a snapshot or an attached device.
  * Prints "disks: as defined", or the updated definition. Returns RC_OK, or sets e.
  */
-int vm_tell_changes(virDomainPtr dom, struct err *e);
-/* Like vm_tell_changes(), but uses only the given live XML, so the VM may have stopped or be paused. */
-int vm_tell_moved(const char *live, struct err *e);
-/* Calls vm_tell_changes() once, just before the VM stops and can no longer be queried. A failure only
+int vm_report_changes(virDomainPtr dom, struct err *e);
+/* Like vm_report_changes(), but uses only the given live XML, so the VM may have stopped or be paused. */
+int vm_report_changes_from_xml(const char *live, struct err *e);
+/* Calls vm_report_changes() once, just before the VM stops and can no longer be queried. A failure only
  * prints a note. */
-void vm_tell_last_changes(virDomainPtr dom);
+void vm_report_final_changes(virDomainPtr dom);
 
 /* ---- definition_rename.c ---- */
 
@@ -34,18 +34,19 @@ void vm_tell_last_changes(virDomainPtr dom);
  * pairs. The snapshot metadata switches to the copies once the VM has that definition. For `described`,
  * see rename_disks().
  */
-int vm_tell_renamed(const char *const *names, size_t n, struct _xmlNode *const *described, struct err *e);
+int vm_report_renamed_files(const char *const *names, size_t n, struct _xmlNode *const *described,
+                            struct err *e);
 /* Prepares only the snapshot metadata, for a running VM that is about to switch to the copies. */
 int snapshots_rename(const char *const *names, size_t n, struct err *e);
 /* Returns true if definition d names the copies, but the snapshot metadata file at path has not been
  * updated yet. */
 bool snapshots_have_moved(const char *path, const struct domain *d);
-/* snapshots_read() reads the snapshot metadata that is valid for definition d. Call kept_fini() even after
- * a failure. */
-struct kept;
-int snapshots_read(const char *path, const struct domain *d, struct kept *k, struct err *e);
+/* snapshots_read() reads the snapshot metadata that is valid for definition d. Call snapshot_list_fini() even
+ * after a failure. */
+struct snapshot_list;
+int snapshots_read(const char *path, const struct domain *d, struct snapshot_list *k, struct err *e);
 /* If snapshots_have_moved() is true, replaces the metadata file with the version that names the copies. */
-int snapshots_take_moved(const char *path, const struct domain *d, struct err *e);
+int snapshots_commit_moved(const char *path, const struct domain *d, struct err *e);
 
 /* ---- definition_report.c ---- */
 

@@ -32,7 +32,7 @@ static uint64_t balloon_now(void)
 
 /* Returns true if a recently started guest has all its memory, because its balloon driver may not be
  * loaded yet. */
-static bool is_too_early(uint64_t kib)
+static bool balloon_driver_may_be_missing(uint64_t kib)
 {
     char path[PATH_MAX];
     struct stat st;
@@ -48,7 +48,7 @@ static uint64_t balloon_kib(void)
 {
     uint64_t now = compared != NULL ? balloon_now() : 0; /* the VM may have stopped */
 
-    if (now == 0 || is_too_early(now)) {
+    if (now == 0 || balloon_driver_may_be_missing(now)) {
         return 0;
     }
     ocf_sleep_ms(PAUSE_MS);
@@ -59,7 +59,8 @@ static uint64_t balloon_kib(void)
 
 /* Prints why the VM needs a restart to match definition d, and whether live migration is blocked until
  * then. */
-static int say_restart(const struct domain *d, const char *live, const struct buf *apart, struct err *e)
+static int report_restart_reasons(const struct domain *d, const char *live, const struct buf *apart,
+                                  struct err *e)
 {
     static const char given[] = "the running VM uses host-local resources that are not in its definition: ";
     static const char firmware[] = "the VM's UEFI variables or TPM state exist only on its host; they move "
@@ -76,7 +77,7 @@ static int say_restart(const struct domain *d, const char *live, const struct bu
     if (rc == RC_OK) {
         stuck = domain_needs_restart(d, &now, &why) || stuck;
     }
-    if (rc == RC_OK && firmware_is_here(d)) {
+    if (rc == RC_OK && firmware_is_host_local(d)) {
         buf_raw(&why, "; ", why.len > 0 ? 2 : 0);
         buf_raw(&why, firmware, sizeof firmware - 1);
     }
@@ -91,7 +92,7 @@ static int say_restart(const struct domain *d, const char *live, const struct bu
 
 /* Compares the live XML with the definition, and prints the result. live is NULL if libvirt failed to
  * return it. runs is true if the guest may be writing to a switch overlay. */
-static int tell(const char *live, bool runs, struct err *e)
+static int compare_and_report(const char *live, bool runs, struct err *e)
 {
     CLEANUP(follow_fini)
     struct follow f = {.whole = ocf_bool("whole"), .balloon_kib = balloon_kib, .same = files_same};
@@ -109,10 +110,10 @@ static int tell(const char *live, bool runs, struct err *e)
     }
     d.host_cache = ocf_bool("host_cache");
     if (rc == RC_OK) {
-        rc = domain_follow(&d, next.tree != NULL ? &next : NULL, live, &f, e);
+        rc = domain_update_from_live(&d, next.tree != NULL ? &next : NULL, live, &f, e);
     }
     if (rc == RC_OK && f.whole) {
-        rc = say_restart(&d, live, &f.apart, e);
+        rc = report_restart_reasons(&d, live, &f.apart, e);
     }
     if (rc == RC_OK && !f.changed.len) {
         ocf_say("disks: as defined");
@@ -123,7 +124,7 @@ static int tell(const char *live, bool runs, struct err *e)
     return rc;
 }
 
-int vm_tell_changes(virDomainPtr dom, struct err *e)
+int vm_report_changes(virDomainPtr dom, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(dom, 0);
     bool runs = live != NULL && strstr(live, SWITCH_SUFFIX) != NULL && virt_state(dom) == VIRT_RUNNING;
@@ -133,21 +134,21 @@ int vm_tell_changes(virDomainPtr dom, struct err *e)
         live = virDomainGetXMLDesc(dom, 0);
     }
     compared = dom;
-    return tell(live, runs, e);
+    return compare_and_report(live, runs, e);
 }
 
-int vm_tell_moved(const char *live, struct err *e)
+int vm_report_changes_from_xml(const char *live, struct err *e)
 {
     compared = NULL;
-    return tell(live, false, e);
+    return compare_and_report(live, false, e);
 }
 
-void vm_tell_last_changes(virDomainPtr dom)
+void vm_report_final_changes(virDomainPtr dom)
 {
     static bool told;
     struct err e = ERR_INIT;
 
-    if (!told && vm_tell_changes(dom, &e) != RC_OK) {
+    if (!told && vm_report_changes(dom, &e) != RC_OK) {
         ocf_say("note: cannot check whether the VM's configuration changed while it was running: %s", e.msg);
     }
     told = true;
@@ -155,15 +156,16 @@ void vm_tell_last_changes(virDomainPtr dom)
 
 /* ---- the action ---- */
 
-static int disks(struct action *a)
+static int run_disks(struct action *a)
 {
     int rc;
 
     if (a->dom == NULL) {
         return OCF_NOT_RUNNING;
     }
-    rc = vm_tell_changes(a->dom, &a->error) == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &a->error);
-    snapshots_tell(a->dom);
+    rc = vm_report_changes(a->dom, &a->error) == RC_OK ? OCF_SUCCESS
+                                                       : ocf_fail_err(OCF_ERR_GENERIC, &a->error);
+    snapshots_sync_and_report(a->dom);
     vm_report_blocker(a->dom);
     return rc;
 }
@@ -176,5 +178,5 @@ const struct action_row action_disks = {
         "changed (for example by a snapshot or a hot-plugged device), prints the new domain XML.",
     .needs = NEEDS_DEFINITION | NEEDS_DOMAIN,
     .hangs = "libvirtd",
-    .run = disks,
+    .run = run_disks,
 };

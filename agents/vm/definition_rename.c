@@ -18,14 +18,14 @@
 #include "domain/firmware.h"
 #include "domain/rename.h"
 #include "vm/definition.h"
-#include "vm/kept.h"
+#include "vm/snapshot_list.h"
 #include "vm/vm.h"
 #include "volume/volume.h"
 
 /* ---- the snapshots ---- */
 
 /* Returns true if one of the definition's disks has this path, which is len bytes long. */
-static bool names(const struct domain *d, const char *path, size_t len)
+static bool definition_has_disk(const struct domain *d, const char *path, size_t len)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         if (strlen(d->disks[i].source) == len && memcmp(d->disks[i].source, path, len) == 0) {
@@ -41,7 +41,8 @@ static void moved_path(const char *path, char out[PATH_MAX])
 }
 
 /* Reads the ".moved" file into b. Its first line is the path of a copy, and the rest is in the format of
- * kept.h. *rest points to that rest, or is NULL if the file is missing or d does not name the copy. */
+ * snapshot_list.h. *rest points to that rest, or is NULL if the file is missing or d does not name the copy.
+ */
 static int read_moved(const char *path, const struct domain *d, struct buf *b, const char **rest,
                       struct err *e)
 {
@@ -51,9 +52,9 @@ static int read_moved(const char *path, const struct domain *d, struct buf *b, c
 
     moved_path(path, moved);
     *rest = NULL;
-    rc = access(moved, F_OK) == 0 ? files_read(moved, KEPT_FILE_MAX, b, e) : RC_NOT_FOUND;
+    rc = access(moved, F_OK) == 0 ? files_read(moved, SNAPSHOT_FILE_MAX, b, e) : RC_NOT_FOUND;
     if (rc == RC_OK && (end = memchr(b->data, '\n', b->len)) != NULL &&
-        names(d, (const char *)b->data, (size_t)(end - (const char *)b->data))) {
+        definition_has_disk(d, (const char *)b->data, (size_t)(end - (const char *)b->data))) {
         *rest = end + 1;
     }
     return rc == RC_NOT_FOUND ? RC_OK : rc;
@@ -67,7 +68,7 @@ bool snapshots_have_moved(const char *path, const struct domain *d)
     return read_moved(path, d, &b, &rest, NULL) == RC_OK && rest != NULL;
 }
 
-int snapshots_take_moved(const char *path, const struct domain *d, struct err *e)
+int snapshots_commit_moved(const char *path, const struct domain *d, struct err *e)
 {
     char moved[PATH_MAX];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -84,23 +85,23 @@ int snapshots_take_moved(const char *path, const struct domain *d, struct err *e
     return rc;
 }
 
-int snapshots_read(const char *path, const struct domain *d, struct kept *k, struct err *e)
+int snapshots_read(const char *path, const struct domain *d, struct snapshot_list *k, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     const char *rest;
     int rc = read_moved(path, d, &b, &rest, e);
 
-    kept_init(k);
+    snapshot_list_init(k);
     if (rc == RC_OK && rest != NULL) {
-        rc = kept_parse(rest, b.len - (size_t)(rest - (const char *)b.data), k, e);
+        rc = snapshot_list_parse(rest, b.len - (size_t)(rest - (const char *)b.data), k, e);
     } else if (rc == RC_OK && access(path, F_OK) == 0) {
-        rc = files_read(path, KEPT_FILE_MAX, &b, e);
-        rc = rc == RC_OK ? kept_parse(b.data, b.len, k, e) : rc;
+        rc = files_read(path, SNAPSHOT_FILE_MAX, &b, e);
+        rc = rc == RC_OK ? snapshot_list_parse(b.data, b.len, k, e) : rc;
     }
     return rc;
 }
 
-static int rename_items(struct kept *k, const char *const *pairs, size_t n, struct err *e)
+static int rename_items(struct snapshot_list *k, const char *const *pairs, size_t n, struct err *e)
 {
     for (size_t i = 0; i < k->n; i++) {
         char *xml = rename_in_xml(k->item[i].xml, pairs, n, e);
@@ -115,15 +116,15 @@ static int rename_items(struct kept *k, const char *const *pairs, size_t n, stru
 }
 
 /* Writes the ".moved" file. `copy` is a copied image that only the new definition names. */
-static int write_moved(const char *path, const char *copy, const struct kept *k, struct err *e)
+static int write_moved(const char *path, const char *copy, const struct snapshot_list *k, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     CLEANUP(buf_fini) struct buf text = BUF_INIT;
     char moved[PATH_MAX];
-    int rc = volume_make_folders(path, e);
+    int rc = volume_make_parent_dirs(path, e);
 
     moved_path(path, moved);
-    kept_format(k, &text);
+    snapshot_list_format(k, &text);
     buf_raw(&b, copy, strlen(copy));
     buf_u8(&b, '\n');
     buf_raw(&b, text.data, text.len);
@@ -134,10 +135,10 @@ static int write_moved(const char *path, const char *copy, const struct kept *k,
     return rc;
 }
 
-static bool place(const struct domain *d, char out[PATH_MAX])
+static bool snapshots_file_path(const struct domain *d, char out[PATH_MAX])
 {
     char folder[FIRMWARE_PATH_SIZE];
-    bool has = firmware_new_folder(d, d->name, d->uuid, ocf_get("volume_dir"), folder);
+    bool has = firmware_choose_dir(d, d->name, d->uuid, ocf_get("volume_dir"), folder);
 
     (void)snprintf(out, PATH_MAX, "%s/snapshots", has ? folder : "");
     return has;
@@ -147,7 +148,7 @@ static bool place(const struct domain *d, char out[PATH_MAX])
 static const char *copied_disk(const struct domain *next, const char *const *pairs, size_t n)
 {
     for (size_t i = 1; i < n; i += 2) {
-        if (names(next, pairs[i], strlen(pairs[i]))) {
+        if (definition_has_disk(next, pairs[i], strlen(pairs[i]))) {
             return pairs[i];
         }
     }
@@ -162,13 +163,13 @@ static int snapshots_copy(const struct domain *next, const char *const *pairs, s
 {
     const char *copy = copied_disk(next, pairs, n);
     char from[PATH_MAX], to[PATH_MAX];
-    CLEANUP(kept_fini) struct kept k = {.n = 0};
+    CLEANUP(snapshot_list_fini) struct snapshot_list k = {.n = 0};
     int rc;
 
-    if (copy == NULL || !place(next, to)) {
+    if (copy == NULL || !snapshots_file_path(next, to)) {
         return RC_OK;
     }
-    rc = place(&vm.domain, from) ? snapshots_read(from, &vm.domain, &k, e) : RC_OK;
+    rc = snapshots_file_path(&vm.domain, from) ? snapshots_read(from, &vm.domain, &k, e) : RC_OK;
     rc = rc == RC_OK ? rename_items(&k, pairs, n, e) : rc;
     if (rc == RC_OK && (k.n > 0 || access(to, F_OK) == 0)) { /* an existing file may be outdated */
         rc = write_moved(to, copy, &k, e);
@@ -188,10 +189,10 @@ int snapshots_rename(const char *const *names, size_t n, struct err *e)
 /* ---- the definition ---- */
 
 /* Appends a "below:" line for each backing file that only the image headers name, not the definition. */
-static int add_below(const struct domain *d, struct buf *images)
+static int list_backing_files(const struct domain *d, struct buf *images)
 {
     char path[PATH_MAX], format[32], line[PATH_MAX + 16];
-    struct image_below b;
+    struct image_backing b;
     int rc = RC_OK;
 
     for (size_t i = 0; i < d->n_disks && rc == RC_OK; i++) {
@@ -200,7 +201,7 @@ static int add_below(const struct domain *d, struct buf *images)
         (void)snprintf(path, sizeof path, "%s", said || d->disks[i].below > 0 ? "" : d->disks[i].source);
         (void)snprintf(format, sizeof format, "%s", *d->disks[i].format ? d->disks[i].format : "raw");
         for (int depth = 0; *path == '/' && depth < DOMAIN_DISKS_MAX && rc == RC_OK; depth++) {
-            rc = image_read(path, format, &b);
+            rc = image_read_backing(path, format, &b);
             (void)snprintf(path, sizeof path, "%s", b.backing);
             (void)snprintf(format, sizeof format, "%s", b.format);
             if (rc == RC_OK && *path) {
@@ -221,13 +222,15 @@ static int rename_files(struct domain *d, const char *const *names, size_t n,
     domain_fini(d);
     rc = rc == RC_OK ? domain_load(xml, strlen(xml), "the VM's definition", d, e) : rc;
     if (rc == RC_OK) {
-        domain_images(d, ocf_bool("whole"), images);
-        rc = add_below(d, images) == RC_OK ? RC_OK : err_set(e, RC_IO, "cannot read the VM's disk images");
+        domain_list_images(d, ocf_bool("whole"), images);
+        rc = list_backing_files(d, images) == RC_OK ? RC_OK
+                                                    : err_set(e, RC_IO, "cannot read the VM's disk images");
     }
     return rc;
 }
 
-int vm_tell_renamed(const char *const *names, size_t n, struct _xmlNode *const *described, struct err *e)
+int vm_report_renamed_files(const char *const *names, size_t n, struct _xmlNode *const *described,
+                            struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     CLEANUP(domain_fini) struct domain next = {.n_disks = 0};

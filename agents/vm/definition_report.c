@@ -17,7 +17,7 @@
 #define LEFT_SIZE 380 /* the cluster stores this much of the "left:" text */
 #define CHUNK     900 /* clusterd cuts lines at 1 KiB */
 
-static void say_lines(const struct buf *b)
+static void print_lines(const struct buf *b)
 {
     const char *at = (const char *)b->data, *end = at + b->len;
 
@@ -32,7 +32,7 @@ static void say_lines(const struct buf *b)
 
 /* Prints the XML in "xml:" lines. Encodes '%' and all bytes outside printable ASCII as %XX, because
  * clusterd passes on only printable ASCII. */
-static void say_xml(const char *xml)
+static void print_encoded_xml(const char *xml)
 {
     char line[CHUNK + 4];
     size_t len = 0;
@@ -50,7 +50,7 @@ static void say_xml(const char *xml)
 }
 
 /* Prints the memory, vCPUs and networks that a host must provide for the VM. */
-static void say_needs(const struct domain *d)
+static void print_resource_needs(const struct domain *d)
 {
     struct domain_size size = domain_size(d);
 
@@ -67,7 +67,7 @@ static void say_needs(const struct domain *d)
 }
 
 /* Prints a summary of the changes that are still pending, for the operator. */
-static void say_left(const struct domain_changes *changes)
+static void print_pending_changes(const struct domain_changes *changes)
 {
     char text[LEFT_SIZE];
     size_t len = 0;
@@ -78,13 +78,13 @@ static void say_left(const struct domain_changes *changes)
     ocf_say("left: %s", text);
 }
 
-static void say_definition(const struct domain *d, const struct buf *images, const char *end)
+static void print_definition(const struct domain *d, const struct buf *images, const char *end)
 {
-    say_lines(images);
+    print_lines(images);
     if (ocf_bool("whole")) {
-        say_needs(d);
+        print_resource_needs(d);
     }
-    say_xml(d->xml);
+    print_encoded_xml(d->xml);
     ocf_say("%s: %zu bytes", end, strlen(d->xml)); /* end marker: the output is complete */
 }
 
@@ -99,13 +99,13 @@ void definition_report(const struct domain *d, const struct domain *next, const 
     }
     if (next->tree != NULL && changes.n == 0) {
         ocf_say("next_is: done");
-        say_definition(next, &f->next_images, "disks");
+        print_definition(next, &f->next_images, "disks");
         return;
     }
-    say_definition(d, &f->images, "disks");
+    print_definition(d, &f->images, "disks");
     if (next->tree != NULL) {
-        say_left(&changes);
-        say_definition(next, &f->next_images, "next");
+        print_pending_changes(&changes);
+        print_definition(next, &f->next_images, "next");
     }
 }
 

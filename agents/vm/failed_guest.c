@@ -61,7 +61,7 @@ int failed_guest_stop(virDomainPtr dom)
     if (check_images_remain(dom) != OCF_SUCCESS) {
         return OCF_ERR_GENERIC;
     }
-    action_note_end(cause_word(CAUSE_INTERNAL_ERROR));
+    action_note_end(cause_keyword(CAUSE_INTERNAL_ERROR));
     if (virDomainDestroy(dom) < 0) {
         return vm_fail("stop crashed");
     }

@@ -31,7 +31,7 @@
     "This VM has not started from this directory yet. Missing firmware files will be created at its next "   \
     "start.\n"
 
-static int fail(const struct err *e)
+static int fail_with_vm_error(const struct err *e)
 {
     return ocf_fail(OCF_ERR_GENERIC, "VM '%s': %s%s%s", vm.name, e->msg, e->hint[0] ? "; " : "", e->hint);
 }
@@ -39,7 +39,7 @@ static int fail(const struct err *e)
 /* ---- copying ---- */
 
 /* Finds the TPM state file in dir. Returns false if there is none, or it is empty. */
-static bool find_state(const char *dir, char out[PATH_MAX])
+static bool find_tpm_state(const char *dir, char out[PATH_MAX])
 {
     static const char *const names[] = {"tpm2-00.permall", "tpm-00.permall"};
     struct stat st;
@@ -54,13 +54,13 @@ static bool find_state(const char *dir, char out[PATH_MAX])
 }
 
 /* Finds the VM's TPM state in libvirt's own directory on this host. */
-static bool find_host_state(const struct domain *d, char dir[PATH_MAX], char out[PATH_MAX])
+static bool find_libvirt_tpm_state(const struct domain *d, char dir[PATH_MAX], char out[PATH_MAX])
 {
     static const char *const versions[] = {"tpm2", "tpm1.2"};
 
     for (size_t i = 0; i < sizeof versions / sizeof *versions; i++) {
         (void)snprintf(dir, PATH_MAX, SWTPM_DIR "/%s/%s", d->uuid, versions[i]);
-        if (find_state(dir, out)) {
+        if (find_tpm_state(dir, out)) {
             return true;
         }
     }
@@ -108,11 +108,12 @@ static int copy_tpm(const char *from, const char *state, const char *to, struct 
 /* ---- collecting the files of a newly added VM ---- */
 
 /* Gets the VM's firmware directory. Returns false if it has none. */
-static bool folder_of(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
+static bool firmware_dir_of(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
 {
     const struct domain_device *tpm = firmware_tpm(d);
 
-    return firmware_folder(firmware_variables(d), out) || (tpm != NULL && firmware_folder(tpm->source, out));
+    return firmware_dir_from_path(firmware_variables_path(d), out) ||
+           (tpm != NULL && firmware_dir_from_path(tpm->source, out));
 }
 
 static void allow_search(const char *dir)
@@ -135,7 +136,7 @@ void firmware_repair_modes(const char *folder)
 
 /* Creates the directory together with its `new` marker, by renaming a temporary directory. Otherwise
  * another host could see it without the marker and treat it as in use. */
-static int make_folder(const char *folder, struct err *e)
+static int create_firmware_dir(const char *folder, struct err *e)
 {
     char own[PATH_MAX], word[PATH_MAX], host[65] = "";
     int rc;
@@ -158,7 +159,7 @@ static int make_folder(const char *folder, struct err *e)
 
 /* Locks the directory's `new` marker, and sets *fd to hold the lock. *fd is -1 if there is no marker, so
  * the directory is already in use. */
-static int lock_new(const char *folder, int *fd, struct err *e)
+static int lock_new_marker(const char *folder, int *fd, struct err *e)
 {
     long until = ocf_now_ms() + LOCK_MS;
     struct flock l = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
@@ -179,17 +180,17 @@ static int lock_new(const char *folder, int *fd, struct err *e)
     return RC_OK;
 }
 
-static int gather(const struct domain *d, const char *variables, const char *tpm, const char *state,
-                  struct err *e)
+static int copy_newer_files(const struct domain *d, const char *variables, const char *tpm, const char *state,
+                            struct err *e)
 {
     const struct domain_device *device = firmware_tpm(d);
     char there[PATH_MAX];
     int rc = RC_OK;
 
-    if (variables != NULL && is_newer(variables, firmware_variables(d))) {
-        rc = copy_variables(variables, firmware_variables(d), e);
+    if (variables != NULL && is_newer(variables, firmware_variables_path(d))) {
+        rc = copy_variables(variables, firmware_variables_path(d), e);
     }
-    if (rc == RC_OK && tpm != NULL && (!find_state(device->source, there) || is_newer(state, there))) {
+    if (rc == RC_OK && tpm != NULL && (!find_tpm_state(device->source, there) || is_newer(state, there))) {
         rc = copy_tpm(tpm, state, device->source, e);
     }
     return rc;
@@ -206,27 +207,28 @@ static bool is_mounted(const char *folder)
 }
 
 /* The VM's process and firmware files on this host. */
-struct found {
+struct host_firmware {
     int pid; /* QEMU's process ID; 0: none; negative: unknown */
     bool variables, tpm;
     char from[FIRMWARE_PATH_SIZE], dir[PATH_MAX], state[PATH_MAX];
 };
 
-static void look(const struct domain *d, struct found *f)
+static void find_host_firmware(const struct domain *d, struct host_firmware *f)
 {
     f->pid = qemu_find(d->uuid);
-    firmware_variables_before(d, f->from);
-    f->variables = firmware_variables(d)[0] != '\0' && access(f->from, R_OK) == 0;
-    f->tpm = firmware_tpm(d) != NULL && find_host_state(d, f->dir, f->state);
+    firmware_original_nvram_path(d, f->from);
+    f->variables = firmware_variables_path(d)[0] != '\0' && access(f->from, R_OK) == 0;
+    f->tpm = firmware_tpm(d) != NULL && find_libvirt_tpm_state(d, f->dir, f->state);
 }
 
 /* Copies this host's files into the directory. The caller holds the lock on the `new` marker. */
-static int gather_into(const char *folder, const struct found *f, struct err *e)
+static int import_host_firmware(const char *folder, const struct host_firmware *f, struct err *e)
 {
     char word[PATH_MAX];
 
     if (f->pid == 0) {
-        return gather(&vm.domain, f->variables ? f->from : NULL, f->tpm ? f->dir : NULL, f->state, e);
+        return copy_newer_files(&vm.domain, f->variables ? f->from : NULL, f->tpm ? f->dir : NULL, f->state,
+                                e);
     }
     /* A running VM's files are copied after it stops. Remove the marker, so that no other host creates a
      * new TPM meanwhile (D4). */
@@ -238,15 +240,15 @@ static int gather_firmware(struct action *a)
 {
     char folder[FIRMWARE_PATH_SIZE];
     int rc = RC_OK, fd = -1;
-    struct found f;
+    struct host_firmware f;
 
-    if (!folder_of(&vm.domain, folder)) {
+    if (!firmware_dir_of(&vm.domain, folder)) {
         return OCF_SUCCESS;
     }
-    look(&vm.domain, &f);
+    find_host_firmware(&vm.domain, &f);
     if (is_mounted(folder)) {
-        rc = make_folder(folder, &a->error);
-        rc = rc == RC_OK ? lock_new(folder, &fd, &a->error) : rc;
+        rc = create_firmware_dir(folder, &a->error);
+        rc = rc == RC_OK ? lock_new_marker(folder, &fd, &a->error) : rc;
     } else if (f.pid != 0 || f.variables || f.tpm) {
         rc = err_set(
             &a->error, RC_NOT_FOUND,
@@ -254,10 +256,10 @@ static int gather_firmware(struct action *a)
             f.tpm ? "TPM state" : "UEFI variables", folder);
     }
     if (rc == RC_OK && fd >= 0) {
-        rc = gather_into(folder, &f, &a->error);
+        rc = import_host_firmware(folder, &f, &a->error);
         (void)close(fd);
     }
-    return rc == RC_OK ? OCF_SUCCESS : fail(&a->error);
+    return rc == RC_OK ? OCF_SUCCESS : fail_with_vm_error(&a->error);
 }
 
 /* This action is for a VM that the cluster has never started. If several hosts have its UEFI variables or
@@ -272,7 +274,7 @@ const struct action_row action_firmware = {
 
 /* ---- before a start ---- */
 
-static bool is_new(const char *folder)
+static bool has_new_marker(const char *folder)
 {
     char path[PATH_MAX];
 
@@ -280,7 +282,7 @@ static bool is_new(const char *folder)
     return access(path, F_OK) == 0;
 }
 
-static int say_gone(const char *what, const char *path, const char *folder, struct err *e)
+static int refuse_missing_files(const char *what, const char *path, const char *folder, struct err *e)
 {
     (void)err_set(e, RC_REFUSED, "cannot start the VM because %s are missing from '%s'", what, path);
     err_hint(e,
@@ -294,13 +296,13 @@ static int say_gone(const char *what, const char *path, const char *folder, stru
  * new ones. */
 static int check_variables(const struct domain *d, struct err *e)
 {
-    const char *path = firmware_variables(d);
+    const char *path = firmware_variables_path(d);
     char folder[FIRMWARE_PATH_SIZE];
 
-    if (!firmware_folder(path, folder) || access(path, F_OK) == 0 || is_new(folder)) {
+    if (!firmware_dir_from_path(path, folder) || access(path, F_OK) == 0 || has_new_marker(folder)) {
         return RC_OK;
     }
-    return say_gone("its UEFI variables", path, folder, e);
+    return refuse_missing_files("its UEFI variables", path, folder, e);
 }
 
 static int check_tpm(const struct domain *d, const char *dir, struct err *e)
@@ -308,14 +310,14 @@ static int check_tpm(const struct domain *d, const char *dir, struct err *e)
     char folder[FIRMWARE_PATH_SIZE], state[PATH_MAX];
     int rc;
 
-    if (find_state(dir, state)) {
+    if (find_tpm_state(dir, state)) {
         return RC_OK;
     }
-    if (!firmware_folder(dir, folder) || !is_new(folder)) {
-        return say_gone("its TPM keys", dir, folder, e);
+    if (!firmware_dir_from_path(dir, folder) || !has_new_marker(folder)) {
+        return refuse_missing_files("its TPM keys", dir, folder, e);
     }
     rc = files_mkdirs(dir, 0700, e);
-    return rc == RC_OK ? tpm_make(d, dir, e) : rc;
+    return rc == RC_OK ? tpm_create(d, dir, e) : rc;
 }
 
 /*
@@ -323,11 +325,11 @@ static int check_tpm(const struct domain *d, const char *dir, struct err *e)
  * supported TPMs. libvirt's directory may be host-local, and on another host libvirt would silently create
  * a new TPM.
  */
-static int check_libvirts(const struct domain *d, struct err *e)
+static int check_libvirt_tpm_state(const struct domain *d, struct err *e)
 {
     char dir[PATH_MAX], state[PATH_MAX];
 
-    if (find_host_state(d, dir, state) || mounts_at(SWTPM_DIR) == 1) {
+    if (find_libvirt_tpm_state(d, dir, state) || mounts_at(SWTPM_DIR) == 1) {
         return RC_OK;
     }
     (void)err_set(e, RC_REFUSED, "cannot start the VM because its TPM keys are not on this host (in '%s')",
@@ -340,7 +342,7 @@ static int check_libvirts(const struct domain *d, struct err *e)
 static char started_from[FIRMWARE_PATH_SIZE]; /* the firmware directory; "" if none */
 
 /* Renames an outdated file or directory to NAME.old. It dates from before the VM ran elsewhere. */
-static void set_aside(const char *path)
+static void rename_to_old(const char *path)
 {
     char old[PATH_MAX];
 
@@ -350,28 +352,28 @@ static void set_aside(const char *path)
 
 /* Copies host-local firmware files to the VM's volume, and updates d to name the copies (D4). Such files
  * remain if the VM ran here outside the cluster. */
-static int bring(struct domain *d, struct err *e)
+static int copy_host_files_to_volume(struct domain *d, struct err *e)
 {
     char variables[FIRMWARE_PATH_SIZE], tpm[FIRMWARE_PATH_SIZE], state[PATH_MAX], folder[FIRMWARE_PATH_SIZE];
     const struct domain_device *device = firmware_tpm(d);
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
     int rc = RC_OK;
 
-    (void)snprintf(variables, sizeof variables, "%s", firmware_variables(d));
+    (void)snprintf(variables, sizeof variables, "%s", firmware_variables_path(d));
     (void)snprintf(tpm, sizeof tpm, "%s", device != NULL ? device->source : "");
-    firmware_place(d, d->name, d->uuid, ocf_get("volume_dir"), false, &said);
+    firmware_assign_paths(d, d->name, d->uuid, ocf_get("volume_dir"), false, &said);
     if (said.len > 0) {
         rc = domain_renew(d) != RC_OK ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
         device = firmware_tpm(d);
-        rc = rc == RC_OK && folder_of(d, folder) ? files_mkdirs(folder, 0711, e) : rc;
+        rc = rc == RC_OK && firmware_dir_of(d, folder) ? files_mkdirs(folder, 0711, e) : rc;
     }
-    if (rc == RC_OK && strcmp(firmware_variables(d), variables) != 0) {
-        set_aside(firmware_variables(d));
-        rc = copy_variables(variables, firmware_variables(d), e);
+    if (rc == RC_OK && strcmp(firmware_variables_path(d), variables) != 0) {
+        rename_to_old(firmware_variables_path(d));
+        rc = copy_variables(variables, firmware_variables_path(d), e);
     }
     if (rc == RC_OK && device != NULL && strcmp(device->source, tpm) != 0) {
-        set_aside(device->source);
-        rc = find_state(tpm, state)
+        rename_to_old(device->source);
+        rc = find_tpm_state(tpm, state)
                  ? copy_tpm(tpm, state, device->source, e)
                  : err_set(e, RC_NOT_FOUND, "the VM's TPM keys are missing from '%s'", tpm);
     }
@@ -379,60 +381,61 @@ static int bring(struct domain *d, struct err *e)
 }
 
 /* Checks that the TPM state exists, and starts swtpm unless libvirt does that. */
-static int begin_tpm(const struct domain *d, const struct domain_device *tpm, struct err *e)
+static int check_and_start_tpm(const struct domain *d, const struct domain_device *tpm, struct err *e)
 {
     int rc;
 
     if (tpm->source[0] == '\0') {
-        return check_libvirts(d, e);
+        return check_libvirt_tpm_state(d, e);
     }
     rc = check_tpm(d, tpm->source, e);
     return rc == RC_OK ? tpm_start(d, tpm->source, false, e) : rc;
 }
 
-int firmware_begin(struct domain *d)
+int firmware_prepare_start(struct domain *d)
 {
     const struct domain_device *tpm;
     struct err e = ERR_INIT;
     char socket[TPM_SOCKET_SIZE];
-    int rc = bring(d, &e);
+    int rc = copy_host_files_to_volume(d, &e);
 
     rc = rc == RC_OK ? check_variables(d, &e) : rc;
     tpm = firmware_tpm(d);
-    if (folder_of(d, started_from)) {
+    if (firmware_dir_of(d, started_from)) {
         firmware_repair_modes(started_from);
     }
-    rc = rc == RC_OK && tpm != NULL ? begin_tpm(d, tpm, &e) : rc;
+    rc = rc == RC_OK && tpm != NULL ? check_and_start_tpm(d, tpm, &e) : rc;
     if (rc == RC_OK && tpm != NULL && tpm->source[0] != '\0') {
-        tpm_socket(d->uuid, socket);
-        rc = firmware_connect(d, socket) == RC_OK ? RC_OK : err_set(&e, RC_NO_MEMORY, "out of memory");
+        tpm_socket_path(d->uuid, socket);
+        rc = firmware_use_external_tpm(d, socket) == RC_OK ? RC_OK
+                                                           : err_set(&e, RC_NO_MEMORY, "out of memory");
     }
-    return rc == RC_OK ? OCF_SUCCESS : fail(&e);
+    return rc == RC_OK ? OCF_SUCCESS : fail_with_vm_error(&e);
 }
 
-int firmware_restore(const struct domain *d)
+int firmware_prepare_restore(const struct domain *d)
 {
     const struct domain_device *tpm = firmware_tpm(d);
     const char *volumes = ocf_get("volume_dir");
     char folder[FIRMWARE_PATH_SIZE];
     struct err e = ERR_INIT;
 
-    if (folder_of(d, folder)) {
+    if (firmware_dir_of(d, folder)) {
         firmware_repair_modes(folder);
     }
     if (tpm == NULL || strncmp(tpm->source, volumes, strlen(volumes)) != 0) {
         return OCF_SUCCESS; /* libvirt runs swtpm itself */
     }
-    return begin_tpm(d, tpm, &e) == RC_OK ? OCF_SUCCESS : fail(&e);
+    return check_and_start_tpm(d, tpm, &e) == RC_OK ? OCF_SUCCESS : fail_with_vm_error(&e);
 }
 
 /* Gets the firmware directory that a running domain's XML names. */
-static bool folder_of_running(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
+static bool live_firmware_dir(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
 {
     char state[FIRMWARE_PATH_SIZE];
 
-    return firmware_folder(firmware_variables(d), out) ||
-           (firmware_state(d, state) && firmware_folder(state, out));
+    return firmware_dir_from_path(firmware_variables_path(d), out) ||
+           (firmware_tpm_state_path(d, state) && firmware_dir_from_path(state, out));
 }
 
 int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml)
@@ -443,7 +446,7 @@ int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml)
     const char *text = *xml;
     struct err e = ERR_INIT;
 
-    if (vm.domain.tree == NULL || !folder_of(&vm.domain, to)) {
+    if (vm.domain.tree == NULL || !firmware_dir_of(&vm.domain, to)) {
         return OCF_SUCCESS;
     }
     if (text == NULL) {
@@ -454,57 +457,57 @@ int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml)
         return vm_fail("read the domain XML in the saved state of");
     }
     if (domain_load(text, strlen(text), "the domain XML in the saved state", &d, &e) != RC_OK) {
-        return fail(&e);
+        return fail_with_vm_error(&e);
     }
-    if (!folder_of_running(&d, from) || strcmp(from, to) == 0 || !firmware_move(&d, from, to)) {
+    if (!live_firmware_dir(&d, from) || strcmp(from, to) == 0 || !firmware_change_dir(&d, from, to)) {
         return OCF_SUCCESS;
     }
-    firmware_write_at_once(firmware_variables(&vm.domain));
+    firmware_set_sync_writes(firmware_variables_path(&vm.domain));
     free(*xml);
     *xml = domain_renew(&d) == RC_OK ? strdup(d.xml) : NULL;
     return *xml != NULL ? OCF_SUCCESS : ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name);
 }
 
-static bool is_of_host(const char *path)
+static bool is_host_local_path(const char *path)
 {
     const char *volumes = ocf_get("volume_dir");
 
     return *path != '\0' && strncmp(path, volumes, strlen(volumes)) != 0;
 }
 
-bool firmware_is_here(const struct domain *d)
+bool firmware_is_host_local(const struct domain *d)
 {
     const struct domain_device *tpm = firmware_tpm(d);
 
-    return is_of_host(firmware_variables(d)) || (tpm != NULL && is_of_host(tpm->source));
+    return is_host_local_path(firmware_variables_path(d)) || (tpm != NULL && is_host_local_path(tpm->source));
 }
 
 /* Copies the host-local firmware files, puts their new paths into the VM's last live XML, and reports the
  * updated definition. */
-static int bring_after_end(struct domain *d, struct domain *live, struct err *e)
+static int copy_files_and_report(struct domain *d, struct domain *live, struct err *e)
 {
     struct buf said = BUF_INIT;
-    int rc = bring(d, e);
+    int rc = copy_host_files_to_volume(d, e);
 
     if (rc == RC_OK) {
-        firmware_place(live, d->name, d->uuid, ocf_get("volume_dir"), true, &said);
+        firmware_assign_paths(live, d->name, d->uuid, ocf_get("volume_dir"), true, &said);
         buf_fini(&said);
-        rc = domain_renew(live) == RC_OK ? vm_tell_moved(live->xml, e)
+        rc = domain_renew(live) == RC_OK ? vm_report_changes_from_xml(live->xml, e)
                                          : err_set(e, RC_NO_MEMORY, "out of memory");
     }
     return rc;
 }
 
-void firmware_ended(const char *live)
+void firmware_copy_after_stop(const char *live)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     CLEANUP(domain_fini) struct domain was = {.tree = NULL};
     struct err e = ERR_INIT;
     int rc = *ocf_get("config") && live != NULL ? vm_definition(&d, &e) : RC_NOT_FOUND;
 
-    if (rc == RC_OK && firmware_is_here(&d)) {
+    if (rc == RC_OK && firmware_is_host_local(&d)) {
         rc = domain_load(live, strlen(live), "the VM's last domain XML", &was, &e);
-        rc = rc == RC_OK ? bring_after_end(&d, &was, &e) : rc;
+        rc = rc == RC_OK ? copy_files_and_report(&d, &was, &e) : rc;
         if (rc != RC_OK) {
             ocf_say("note: the VM's firmware state (UEFI variables, TPM) was not copied to shared storage "
                     "and exists only on this host: %s",
@@ -513,19 +516,20 @@ void firmware_ended(const char *live)
     }
 }
 
-static int expect(struct action *a)
+static int prepare_incoming_vm(struct action *a)
 {
     char state[FIRMWARE_PATH_SIZE];
     int rc = vm_definition(&vm.domain, &a->error);
 
     rc = rc == RC_OK ? arrivals_check(vm.domain.xml, &a->error) : rc; /* D9 */
-    if (rc == RC_OK && firmware_disconnect(&vm.domain)) {
+    if (rc == RC_OK && firmware_undo_external_tpm(&vm.domain)) {
         (void)snprintf(vm.name, sizeof vm.name, "%s", vm.domain.name);
         rc = domain_renew(&vm.domain) == RC_OK ? RC_OK : err_set(&a->error, RC_NO_MEMORY, "out of memory");
-        rc = rc == RC_OK && firmware_state(&vm.domain, state) ? tpm_start(&vm.domain, state, true, &a->error)
-                                                              : rc;
+        rc = rc == RC_OK && firmware_tpm_state_path(&vm.domain, state)
+                 ? tpm_start(&vm.domain, state, true, &a->error)
+                 : rc;
     }
-    return rc == RC_OK ? OCF_SUCCESS : fail(&a->error);
+    return rc == RC_OK ? OCF_SUCCESS : fail_with_vm_error(&a->error);
 }
 
 /* For this action, the parameter `config` is the VM's XML from the migration's source. */
@@ -535,11 +539,11 @@ const struct action_row action_expect = {
     .description = "prepares for an incoming live migration and starts the VM's TPM emulator. Fails if this "
                    "node has not yet confirmed that the VM's volumes are the same storage here as on the "
                    "other nodes. Called by the libvirt hook.",
-    .run = expect,
+    .run = prepare_incoming_vm,
 };
 
 /* QEMU writes the UEFI variables through the page cache, and libvirt has no setting to change that. */
-void firmware_write_at_once(const char *path)
+void firmware_set_sync_writes(const char *path)
 {
     AUTO_CLOSE int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     int flags = 0;
@@ -550,14 +554,14 @@ void firmware_write_at_once(const char *path)
     }
 }
 
-void firmware_began(void)
+void firmware_mark_started(void)
 {
     char path[PATH_MAX];
 
     if (started_from[0] != '\0') {
         (void)snprintf(path, sizeof path, "%s/new", started_from);
         (void)unlink(path);
-        firmware_write_at_once(firmware_variables(&vm.domain));
+        firmware_set_sync_writes(firmware_variables_path(&vm.domain));
     }
 }
 
@@ -568,7 +572,7 @@ void firmware_began(void)
 /* The files in the directory that QEMU and swtpm use. */
 static const char *const state_files[] = {"variables.fd", "tpm/tpm2-00.permall", "tpm/tpm-00.permall"};
 
-bool firmware_folder_is(const char *path)
+bool firmware_dir_is_of_vm(const char *path)
 {
     const char *name = strrchr(path, '/');
     size_t len = strlen(path), uuid = strlen(vm.uuid), above = sizeof FIRMWARE_FOLDER - 1;
@@ -578,7 +582,7 @@ bool firmware_folder_is(const char *path)
            path[len - uuid - 1] == '-' && strcmp(path + len - uuid, vm.uuid) == 0;
 }
 
-static int copy_one(const char *from, const char *to, const char *name, struct err *e)
+static int copy_firmware_file(const char *from, const char *to, const char *name, struct err *e)
 {
     char source[PATH_MAX], target[PATH_MAX];
     int rc;
@@ -586,7 +590,7 @@ static int copy_one(const char *from, const char *to, const char *name, struct e
     (void)snprintf(source, sizeof source, "%.2000s/%s", from, name);
     (void)snprintf(target, sizeof target, "%.2000s/%s", to, name);
     if (access(source, F_OK) == 0) {
-        rc = volume_make_folders(target, e);
+        rc = volume_make_parent_dirs(target, e);
         return rc == RC_OK ? files_copy(source, target, FILE_MAX, e) : rc;
     }
     return errno == ENOENT && (unlink(target) == 0 || errno == ENOENT || errno == ENOTDIR)
@@ -595,12 +599,12 @@ static int copy_one(const char *from, const char *to, const char *name, struct e
 }
 
 /* Volatile TPM state is not copied, because it is useless after a restart. */
-int firmware_folder_copy(const char *from, const char *to, struct err *e)
+int firmware_dir_copy(const char *from, const char *to, struct err *e)
 {
-    int rc = copy_one(from, to, "new", e);
+    int rc = copy_firmware_file(from, to, "new", e);
 
     for (size_t i = 0; i < sizeof state_files / sizeof *state_files && rc == RC_OK; i++) {
-        rc = copy_one(from, to, state_files[i], e);
+        rc = copy_firmware_file(from, to, state_files[i], e);
     }
     return rc;
 }
@@ -612,7 +616,7 @@ static bool in_part; /* keep the snapshot metadata */
 
 /* nftw() callback. Returns 0 if the file is unused, 1 if it is in use, or 2 on error, with errno in
  * why_not_known. */
-static int find_used(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int check_entry_unused(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
     int used = kind == FTW_F && S_ISREG(st->st_mode) ? imagelock_is_used(path) : 0;
 
@@ -624,7 +628,7 @@ static int find_used(const char *path, const struct stat *st, int kind, struct F
     return used < 0 ? 2 : used;
 }
 
-static int drop(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int delete_entry(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
     (void)st;
     if (in_part && at->level == 1 && strncmp(path + at->base, "snapshots", 9) == 0) {
@@ -637,7 +641,7 @@ static int drop(const char *path, const struct stat *st, int kind, struct FTW *a
     return -1;
 }
 
-int firmware_folder_delete(const char *path, struct err *e)
+int firmware_dir_delete(const char *path, struct err *e)
 {
     char place[FIRMWARE_PATH_SIZE];
     int used;
@@ -646,15 +650,15 @@ int firmware_folder_delete(const char *path, struct err *e)
         return RC_OK;
     }
     in_the_way[0] = '\0';
-    in_part = firmware_new_folder(&vm.domain, vm.domain.name, vm.domain.uuid, ocf_get("volume_dir"), place) &&
+    in_part = firmware_choose_dir(&vm.domain, vm.domain.name, vm.domain.uuid, ocf_get("volume_dir"), place) &&
               strcmp(path, place) == 0;
-    used = nftw(path, find_used, FDS, FTW_PHYS);
+    used = nftw(path, check_entry_unused, FDS, FTW_PHYS);
     if (used > 0) {
         return used == 1 ? err_set(e, RC_BUSY, "'%s' is in use", in_the_way)
                          : err_set(e, RC_IO, "cannot check whether '%s' is in use: %s", in_the_way,
                                    strerror(why_not_known));
     }
-    return nftw(path, drop, FDS, FTW_PHYS | FTW_DEPTH) == 0
+    return nftw(path, delete_entry, FDS, FTW_PHYS | FTW_DEPTH) == 0
                ? files_sync_folder(path, e)
                : err_set(e, RC_IO, "cannot delete '%s': %s", in_the_way, strerror(errno));
 }
@@ -677,7 +681,7 @@ static int copy_for_target(const char *from, const char *to, const char *name, s
     (void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(target, '/') - target), target);
     rc = files_mkdirs(folder, 0700, e);
     rc = rc == RC_OK ? files_copy(source, target, FILE_MAX, e) : rc;
-    firmware_write_at_once(target);
+    firmware_set_sync_writes(target);
     /* Copy the owner too. The user IDs of swtpm and QEMU may differ between hosts. */
     if (rc == RC_OK && strcmp(folder, to) != 0 &&
         (chown(folder, st.st_uid, st.st_gid) < 0 || chown(target, st.st_uid, st.st_gid) < 0)) {
@@ -686,14 +690,14 @@ static int copy_for_target(const char *from, const char *to, const char *name, s
     return rc;
 }
 
-static int move_xml(virDomainPtr dom, const char *from, const char *to, char **xml, struct err *e)
+static int build_target_xml(virDomainPtr dom, const char *from, const char *to, char **xml, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(dom, VIR_DOMAIN_XML_MIGRATABLE | VIR_DOMAIN_XML_SECURE);
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     int rc = live != NULL ? domain_load(live, strlen(live), "the running domain's XML", &d, e)
                           : err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
 
-    if (rc == RC_OK && firmware_move(&d, from, to)) {
+    if (rc == RC_OK && firmware_change_dir(&d, from, to)) {
         rc = domain_renew(&d);
         *xml = rc == RC_OK ? strdup(d.xml) : NULL;
         rc = *xml != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
@@ -702,10 +706,10 @@ static int move_xml(virDomainPtr dom, const char *from, const char *to, char **x
 }
 
 /* Finds the FROM, TO pair in `paths` that is the VM's firmware directory. */
-static bool find_folder_pair(const struct paths *p, const char **from, const char **to)
+static bool find_firmware_dir_pair(const struct paths *p, const char **from, const char **to)
 {
     for (size_t i = 0; i + 1 < p->n; i += 2) {
-        if (firmware_folder_is(p->v[i])) {
+        if (firmware_dir_is_of_vm(p->v[i])) {
             *from = p->v[i];
             *to = p->v[i + 1];
             return true;
@@ -725,8 +729,8 @@ int firmware_move_begin(virDomainPtr dom, char **xml, struct err *e)
         return RC_OK;
     }
     rc = paths_read(&p, true, e);
-    if (rc == RC_OK && find_folder_pair(&p, &from, &to)) {
-        rc = move_xml(dom, from, to, xml, e);
+    if (rc == RC_OK && find_firmware_dir_pair(&p, &from, &to)) {
+        rc = build_target_xml(dom, from, to, xml, e);
         (void)snprintf(made, sizeof made, "%s", *xml != NULL ? to : "");
         (void)snprintf(made_from, sizeof made_from, "%s", from);
         rc = rc == RC_OK && *xml != NULL ? files_mkdirs(to, 0711, e) : rc;

@@ -20,13 +20,13 @@
  * for libvirt. Host-local files from before the VM joined the cluster are first copied to the volume (D4).
  * Returns an OCF code.
  */
-int firmware_begin(struct domain *d);
+int firmware_prepare_start(struct domain *d);
 /*
- * Like firmware_begin(), but before a restore, which takes the domain XML from the saved state. The saved
- * memory includes the UEFI variables and TPM state, and QEMU writes both back, so neither needs a
+ * Like firmware_prepare_start(), but before a restore, which takes the domain XML from the saved state. The
+ * saved memory includes the UEFI variables and TPM state, and QEMU writes both back, so neither needs a
  * fingerprint.
  */
-int firmware_restore(const struct domain *d);
+int firmware_prepare_restore(const struct domain *d);
 /*
  * Adapts the XML for a restore to the firmware directory in the VM's definition, which may have moved
  * since the save (D4). *xml, which the caller owns, replaces the XML in the saved state `file`; NULL means
@@ -39,32 +39,33 @@ int firmware_restore_xml(virConnectPtr conn, const char *file, char **xml);
  */
 void firmware_repair_modes(const char *folder);
 /* Returns true if the definition has UEFI variables or TPM state in a host-local directory. */
-bool firmware_is_here(const struct domain *d);
+bool firmware_is_host_local(const struct domain *d);
 /* After the VM has stopped here, copies its host-local firmware files to its volume and reports the
  * updated definition (D4). `live` is the VM's last XML. A failure only prints a note; the next start on
  * this host retries. */
-void firmware_ended(const char *live);
+void firmware_copy_after_stop(const char *live);
 /* Marks the UEFI variables file for synchronous writes, if the file system supports that. Otherwise a host
  * crash would lose the last half minute of changes. */
-void firmware_write_at_once(const char *path);
-/* Removes the `new` marker after a successful start. After a failed start, call tpm_end() instead. */
-void firmware_began(void);
+void firmware_set_sync_writes(const char *path);
+/* Removes the `new` marker after a successful start. After a failed start, call tpm_stop_if_unused() instead.
+ */
+void firmware_mark_started(void);
 
 /* ---- the VM's firmware directory, which moves with the VM's first disk ---- */
 
 /* Returns true if path is this VM's firmware directory on any volume. */
-bool firmware_folder_is(const char *path);
+bool firmware_dir_is_of_vm(const char *path);
 /*
  * Copies the files that the VM's next start needs, replacing any old ones in `to`. Snapshot metadata is
  * not included; snapshots.h copies it.
  */
-int firmware_folder_copy(const char *from, const char *to, struct err *e);
+int firmware_dir_copy(const char *from, const char *to, struct err *e);
 /*
  * Deletes the directory and its contents, unless one of its files is in use. On the volume of the VM's
  * first disk, the snapshot metadata is kept. Returns RC_OK (also if the directory is missing), RC_BUSY or
  * RC_IO.
  */
-int firmware_folder_delete(const char *path, struct err *e);
+int firmware_dir_delete(const char *path, struct err *e);
 
 /*
  * ---- live migration to another volume (D4) ----

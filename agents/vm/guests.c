@@ -12,18 +12,18 @@
 #include "common/hash.h"
 #include "vm/action.h"
 
-#define AT_ONCE  5
-#define ANSWER_S 5
-#define SPARE_MS 300
+#define PING_THREADS 5
+#define ANSWER_S     5
+#define SPARE_MS     300
 
-struct asking {
+struct ping_queue {
     const char *at; /* the unprocessed part of the UUID list */
     pthread_mutex_t mutex;
 };
 
 /* Counts the guest's disk requests and sent packets. Received packets do not count, because they show no
  * activity of the guest. */
-static void count_work(virDomainPtr dom, uint64_t *disks, uint64_t *sent)
+static void count_guest_io(virDomainPtr dom, uint64_t *disks, uint64_t *sent)
 {
     virDomainPtr doms[] = {dom, NULL};
     virDomainStatsRecordPtr *recs = NULL;
@@ -55,7 +55,7 @@ static int add_bytes(virStreamPtr stream, const char *data, size_t len, void *ha
 }
 
 /* Returns a checksum of a screenshot, or 0 if the VM has no display. */
-static uint64_t picture_of(virConnectPtr conn, virDomainPtr dom)
+static uint64_t screen_checksum(virConnectPtr conn, virDomainPtr dom)
 {
     virStreamPtr stream = virStreamNew(conn, 0);
     struct hash h = {0, 0};
@@ -73,7 +73,7 @@ static uint64_t picture_of(virConnectPtr conn, virDomainPtr dom)
 
 /* Pings the guest agent. Returns "answers" (also for a refusal), "silent" if the guest has the channel
  * open but does not reply, "closed" if the channel is not open, or NULL if unknown. */
-static const char *ask(virDomainPtr dom)
+static const char *ping_guest_agent(virDomainPtr dom)
 {
     /* libvirt's typed calls, such as virDomainGetTime(), wait forever once the agent has answered before. */
     AUTO_FREE char *reply = virDomainQemuAgentCommand(dom, "{\"execute\":\"guest-ping\"}", ANSWER_S, 0);
@@ -94,15 +94,15 @@ static const char *ask(virDomainPtr dom)
     return NULL;
 }
 
-static void look_at(struct asking *a, virConnectPtr conn, const char *uuid)
+static void check_guest(struct ping_queue *a, virConnectPtr conn, const char *uuid)
 {
     AUTO_DOMAIN virDomainPtr dom = virDomainLookupByUUIDString(conn, uuid);
-    const char *word = dom != NULL && virt_state(dom) == VIRT_RUNNING ? ask(dom) : NULL;
+    const char *word = dom != NULL && virt_state(dom) == VIRT_RUNNING ? ping_guest_agent(dom) : NULL;
     bool silent = word != NULL && strcmp(word, "silent") == 0;
-    uint64_t disks = 0, sent = 0, picture = silent ? picture_of(conn, dom) : 0;
+    uint64_t disks = 0, sent = 0, picture = silent ? screen_checksum(conn, dom) : 0;
 
     if (silent) {
-        count_work(dom, &disks, &sent);
+        count_guest_io(dom, &disks, &sent);
     }
     if (word != NULL) {
         (void)pthread_mutex_lock(&a->mutex);
@@ -114,7 +114,7 @@ static void look_at(struct asking *a, virConnectPtr conn, const char *uuid)
 
 /* Pings guests until the list is empty. Each thread has its own connection: see virt_beside(). Returns
  * false if libvirtd is unreachable. */
-static bool work(struct asking *a)
+static bool ping_worker(struct ping_queue *a)
 {
     AUTO_CONNECTION virConnectPtr conn = NULL;
     char word[QEMU_UUID_SIZE], uuid[QEMU_UUID_SIZE];
@@ -129,32 +129,32 @@ static bool work(struct asking *a)
         a->at += more ? n : 0;
         (void)pthread_mutex_unlock(&a->mutex);
         if (more && qemu_uuid(word, uuid)) {
-            look_at(a, conn, uuid);
+            check_guest(a, conn, uuid);
         }
     }
     return true;
 }
 
-static void *work_in_thread(void *asking)
+static void *ping_thread(void *asking)
 {
-    (void)work(asking);
+    (void)ping_worker(asking);
     return NULL;
 }
 
 /* Runs in a child process, and prints "guest UUID answers|silent|closed DISKS SENT PICTURE" for each
  * guest. */
-static int ask_all(void)
+static int ping_all_guests(void)
 {
-    struct asking a = {.at = ocf_get("guests"), .mutex = PTHREAD_MUTEX_INITIALIZER};
-    pthread_t thread[AT_ONCE];
+    struct ping_queue a = {.at = ocf_get("guests"), .mutex = PTHREAD_MUTEX_INITIALIZER};
+    pthread_t thread[PING_THREADS];
     size_t guests = strlen(a.at) / QEMU_UUID_SIZE;
     unsigned n = 0;
     bool reached;
 
-    while (n < AT_ONCE - 1 && n + 1 < guests && pthread_create(&thread[n], NULL, work_in_thread, &a) == 0) {
+    while (n < PING_THREADS - 1 && n + 1 < guests && pthread_create(&thread[n], NULL, ping_thread, &a) == 0) {
         n++;
     }
-    reached = work(&a);
+    reached = ping_worker(&a);
     while (n > 0) {
         (void)pthread_join(thread[--n], NULL);
     }
@@ -164,7 +164,7 @@ static int ask_all(void)
 static int run_guests(struct action *a)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
-    int rc = bounded_ask(ask_all, ocf_left_ms() - SPARE_MS, &b);
+    int rc = bounded_ask(ping_all_guests, ocf_left_ms() - SPARE_MS, &b);
 
     (void)a;
     (void)fwrite(b.data, 1, b.len, stdout);

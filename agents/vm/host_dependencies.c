@@ -33,9 +33,9 @@
 #define CHAIN_MAX 64 /* maximum length of a backing chain */
 #define SUMS_MAX  (1u << 20)
 
-struct look {
-    struct places *out;
-    struct shared mounts;
+struct dependency_check {
+    struct host_dependencies *out;
+    struct mount_table mounts;
     struct buf known, used; /* checksum cache: lines "DEV INODE SIZE MTIME CTIME SUM" */
     int running;
     struct err *e;
@@ -43,7 +43,8 @@ struct look {
 
 /* ---- recording missing and host-local dependencies ---- */
 
-static void lack(struct look *l, const struct domain_need *need, const char *path, const char *why)
+static void record_missing(struct dependency_check *l, const struct domain_need *need, const char *path,
+                           const char *why)
 {
     if (l->out->lacks[0] == '\0') {
         (void)snprintf(l->out->lacks, sizeof l->out->lacks, "%s '%.200s' %.200s", need->what, path, why);
@@ -51,7 +52,7 @@ static void lack(struct look *l, const struct domain_need *need, const char *pat
 }
 
 /* Records a missing file. The path may be a dangling link to a file that only another host has. */
-static void lack_file(struct look *l, const struct domain_need *need, const char *path)
+static void record_missing_file(struct dependency_check *l, const struct domain_need *need, const char *path)
 {
     char to[PATH_MAX], why[400] = "does not exist";
     ssize_t n = readlink(path, to, sizeof to - 1);
@@ -64,10 +65,11 @@ static void lack_file(struct look *l, const struct domain_need *need, const char
         (void)snprintf(why + strlen(why), sizeof why - strlen(why),
                        "; copy it to this host, or move it to a volume");
     }
-    lack(l, need, path, why);
+    record_missing(l, need, path, why);
 }
 
-static void own(struct look *l, const struct domain_need *need, const char *path, struct hash sum)
+static void record_host_local(struct dependency_check *l, const struct domain_need *need, const char *path,
+                              struct hash sum)
 {
     const struct hash before = {l->out->files, 0};
 
@@ -80,7 +82,7 @@ static void own(struct look *l, const struct domain_need *need, const char *path
 /* ---- checksums ---- */
 
 /* Looks up the cached checksum of a file that has not changed since it was last read. */
-static bool is_known(const struct look *l, const char *key, struct hash *sum)
+static bool find_cached_checksum(const struct dependency_check *l, const char *key, struct hash *sum)
 {
     const char *line = l->known.len > 0 ? strstr((const char *)l->known.data, key) : NULL;
 
@@ -88,7 +90,8 @@ static bool is_known(const struct look *l, const char *key, struct hash *sum)
 }
 
 /* Gets the checksum of the file's contents, from the cache if possible. */
-static int sum_content(struct look *l, const char *path, const struct stat *st, struct hash *sum)
+static int checksum_contents(struct dependency_check *l, const char *path, const struct stat *st,
+                             struct hash *sum)
 {
     char key[160], line[200];
     uint64_t bytes;
@@ -98,7 +101,7 @@ static int sum_content(struct look *l, const char *path, const struct stat *st, 
                    (uint64_t)st->st_dev, (uint64_t)st->st_ino, (uint64_t)st->st_size,
                    (uint64_t)st->st_mtim.tv_sec, st->st_mtim.tv_nsec, (uint64_t)st->st_ctim.tv_sec,
                    st->st_ctim.tv_nsec);
-    if (!is_known(l, key, sum)) {
+    if (!find_cached_checksum(l, key, sum)) {
         rc = state_checksum(path, &bytes, sum, l->e);
     }
     (void)snprintf(line, sizeof line, "%s%016" PRIx64 "%016" PRIx64, key, sum->hi, sum->lo);
@@ -106,7 +109,7 @@ static int sum_content(struct look *l, const char *path, const struct stat *st, 
     return rc;
 }
 
-static struct hash sum_host(void)
+static struct hash checksum_host_name(void)
 {
     const struct hash zero = {0, 0};
     struct utsname host;
@@ -118,18 +121,18 @@ static struct hash sum_host(void)
 
 /* Returns a checksum of the host name and inode. A file that the guest writes to never equals another
  * host's file of the same name. */
-static struct hash sum_place(const struct stat *st)
+static struct hash checksum_file_identity(const struct stat *st)
 {
     uint64_t part[2] = {st->st_dev, st->st_ino};
 
-    return hash_bytes(sum_host(), part, sizeof part);
+    return hash_bytes(checksum_host_name(), part, sizeof part);
 }
 
 /* ---- block devices ---- */
 
 /* Records a block device by its identity rather than its name, so that hosts with the same disk get the
  * same checksum. Returns false if the device is missing or cannot be identified. */
-static bool look_at_device(struct look *l, const struct domain_need *need, const char *path)
+static bool check_block_device(struct dependency_check *l, const struct domain_need *need, const char *path)
 {
     const struct hash zero = {0, 0};
     char id[DISK_ID_SIZE];
@@ -141,13 +144,14 @@ static bool look_at_device(struct look *l, const struct domain_need *need, const
     if (there && !S_ISBLK(st.st_mode)) {
         return false;
     }
-    if (!there || (!drbd_disk(st.st_rdev, id, &rc, &e) && !disk_id("/sys", st.st_rdev, id))) {
+    if (!there || (!drbd_check_disk(st.st_rdev, id, &rc, &e) && !disk_id("/sys", st.st_rdev, id))) {
         rc = lvm_disk_id("/sys", path, id, &e); /* LVM also identifies inactive volumes */
     }
     if (rc == RC_REFUSED) {
-        lack(l, need, path, e.msg);
+        record_missing(l, need, path, e.msg);
     } else if (id[0] != '\0') {
-        own(l, need, path, hash_bytes(rc == RC_OK ? zero : sum_host(), id, strlen(id)));
+        record_host_local(l, need, path,
+                          hash_bytes(rc == RC_OK ? zero : checksum_host_name(), id, strlen(id)));
     }
     return rc == RC_REFUSED || id[0] != '\0';
 }
@@ -156,30 +160,30 @@ static bool look_at_device(struct look *l, const struct domain_need *need, const
 
 /* Records a network disk by its server and name. For Ceph without monitors, this host's configuration
  * selects the cluster. */
-static void look_at_served(struct look *l, const struct domain_need *need)
+static void check_network_disk(struct dependency_check *l, const struct domain_need *need)
 {
     bool of_host = need->bare && strncmp(need->name, "rbd:", 4) == 0;
     char id[DISK_ID_SIZE + 256], cluster[256] = "";
     const struct hash zero = {0, 0};
 
-    if (of_host && !ceph_cluster(CEPH_CONF, cluster, sizeof cluster)) {
-        lack(l, need, need->name, "lists no Ceph monitors, and neither does the host's " CEPH_CONF);
+    if (of_host && !ceph_cluster_id(CEPH_CONF, cluster, sizeof cluster)) {
+        record_missing(l, need, need->name, "lists no Ceph monitors, and neither does the host's " CEPH_CONF);
         return;
     }
     (void)snprintf(id, sizeof id, "%s at %s", need->name, cluster);
-    own(l, need, need->name, hash_bytes(zero, id, strlen(id)));
+    record_host_local(l, need, need->name, hash_bytes(zero, id, strlen(id)));
 }
 
 /* ---- images and their backing files ---- */
 
-static int look_at_file(struct look *l, const struct domain_need *need, const char *path, const char *format,
-                        bool writable, unsigned depth);
+static int check_file(struct dependency_check *l, const struct domain_need *need, const char *path,
+                      const char *format, bool writable, unsigned depth);
 
-static int look_below(struct look *l, const struct domain_need *need, const char *path, const char *format,
-                      unsigned depth)
+static int check_backing_files(struct dependency_check *l, const struct domain_need *need, const char *path,
+                               const char *format, unsigned depth)
 {
-    struct image_below b;
-    int rc = image_read(path, format, &b);
+    struct image_backing b;
+    int rc = image_read_backing(path, format, &b);
 
     if (rc != RC_OK || depth >= CHAIN_MAX) {
         return rc != RC_OK ? err_set(l->e, rc, "cannot read '%s'", path)
@@ -187,18 +191,18 @@ static int look_below(struct look *l, const struct domain_need *need, const char
                                      "the backing chain of '%s' is too long or contains a loop", need->name);
     }
     if (b.data[0] != '\0') {
-        rc = look_at_file(l, need, b.data, "raw", need->writable && depth == 0, depth + 1);
+        rc = check_file(l, need, b.data, "raw", need->writable && depth == 0, depth + 1);
     }
     if (rc == RC_OK && b.backing[0] != '\0' && !need->ends) {
         l->out->fixed = l->out->fixed != NULL ? l->out->fixed : format_blocks_migration(b.format);
-        rc = look_at_file(l, need, b.backing, b.format, false, depth + 1);
+        rc = check_file(l, need, b.backing, b.format, false, depth + 1);
     }
     return rc;
 }
 
 /* Returns true if the path is on a volume that is not mounted here, for example a single-node volume (D5).
  * The cluster knows that already, and only a node with the mount can check the file. */
-static bool is_on_another_node(const struct look *l, const char *path)
+static bool is_on_unmounted_volume(const struct dependency_check *l, const char *path)
 {
     size_t dir = strlen(l->mounts.volumes);
     char volume[PATH_MAX];
@@ -212,7 +216,7 @@ static bool is_on_another_node(const struct look *l, const char *path)
 
 /* Calls realpath(). Retries after refreshing the NFS cache, because another host may have just created the
  * file. */
-static bool resolve(const char *path, char real[PATH_MAX])
+static bool resolve_path(const char *path, char real[PATH_MAX])
 {
     if (realpath(path, real) != NULL) {
         return true;
@@ -224,46 +228,47 @@ static bool resolve(const char *path, char real[PATH_MAX])
     return false;
 }
 
-static int look_at_file(struct look *l, const struct domain_need *need, const char *path, const char *format,
-                        bool writable, unsigned depth)
+static int check_file(struct dependency_check *l, const struct domain_need *need, const char *path,
+                      const char *format, bool writable, unsigned depth)
 {
     char real[PATH_MAX];
     struct hash sum;
     struct stat st;
     int rc = RC_OK;
 
-    if (strncmp(path, "/dev/", 5) == 0 && !need->optional && look_at_device(l, need, path)) {
-        return need->kind == NEED_IMAGE && access(path, F_OK) == 0 ? look_below(l, need, path, format, depth)
-                                                                   : RC_OK;
+    if (strncmp(path, "/dev/", 5) == 0 && !need->optional && check_block_device(l, need, path)) {
+        return need->kind == NEED_IMAGE && access(path, F_OK) == 0
+                   ? check_backing_files(l, need, path, format, depth)
+                   : RC_OK;
     }
-    if (!resolve(path, real) || stat(real, &st) < 0) {
+    if (!resolve_path(path, real) || stat(real, &st) < 0) {
         if (errno != ENOENT && errno != ENOTDIR) {
             return err_set(l->e, RC_IO, "cannot access '%s': %s", path, strerror(errno));
         }
-        if (!need->optional && !is_on_another_node(l, path)) {
-            lack_file(l, need, path);
+        if (!need->optional && !is_on_unmounted_volume(l, path)) {
+            record_missing_file(l, need, path);
         }
         return RC_OK;
     }
-    if (!shared_has(&l->mounts, real, NULL) && !need->optional && !need->any_copy &&
+    if (!mount_table_on_volume(&l->mounts, real, NULL) && !need->optional && !need->any_copy &&
         !need_is_packaged(real)) {
         if (writable || !S_ISREG(st.st_mode)) {
-            sum = sum_place(&st);
+            sum = checksum_file_identity(&st);
         } else {
-            rc = sum_content(l, real, &st, &sum);
+            rc = checksum_contents(l, real, &st, &sum);
         }
         if (rc == RC_OK) {
-            own(l, need, real, sum);
+            record_host_local(l, need, real, sum);
         }
     }
-    return rc == RC_OK && need->kind == NEED_IMAGE ? look_below(l, need, path, format, depth) : rc;
+    return rc == RC_OK && need->kind == NEED_IMAGE ? check_backing_files(l, need, path, format, depth) : rc;
 }
 
 /*
  * Detects that the path of a running VM's disk now leads to another file, after a replacement or a mount.
  * The guest's writes then exist only in the file that QEMU has open.
  */
-static void look_at_open(struct look *l, const struct domain_need *need)
+static void check_disk_not_replaced(struct dependency_check *l, const struct domain_need *need)
 {
     struct stat st;
 
@@ -304,7 +309,7 @@ static bool has_address(const char *address)
 }
 
 /* Returns true if a USB device's sysfs attribute starts with these four digits. */
-static bool says(const char *device, const char *file, const char *digits)
+static bool usb_attribute_matches(const char *device, const char *file, const char *digits)
 {
     char path[PATH_MAX];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -321,8 +326,8 @@ static bool has_usb(const char *id)
     bool found = false;
 
     while (d != NULL && !found && (de = readdir(d)) != NULL) {
-        found =
-            de->d_name[0] != '.' && says(de->d_name, "idVendor", id) && says(de->d_name, "idProduct", id + 5);
+        found = de->d_name[0] != '.' && usb_attribute_matches(de->d_name, "idVendor", id) &&
+                usb_attribute_matches(de->d_name, "idProduct", id + 5);
     }
     return found;
 }
@@ -385,33 +390,33 @@ static const char *device_missing(const struct domain_need *need)
 
 /* ---- checking all dependencies ---- */
 
-static int look_at(struct look *l, const struct domain_need *need)
+static int check_dependency(struct dependency_check *l, const struct domain_need *need)
 {
     const char *why;
 
     if (need->kind == NEED_IMAGE) {
-        look_at_open(l, need);
-        return look_at_file(l, need, need->name, need->format, need->writable, 0);
+        check_disk_not_replaced(l, need);
+        return check_file(l, need, need->name, need->format, need->writable, 0);
     }
     if (need->kind == NEED_SERVED) {
-        look_at_served(l, need);
+        check_network_disk(l, need);
         return RC_OK;
     }
     if (need->kind == NEED_FILE) {
-        return look_at_file(l, need, need->name, "raw", false, 0);
+        return check_file(l, need, need->name, "raw", false, 0);
     }
     why = need->optional ? NULL : device_missing(need);
     if (why != NULL) {
-        lack(l, need, need->name, why);
+        record_missing(l, need, need->name, why);
     }
     return RC_OK;
 }
 
-int places_look(const struct domain_needs *needs, const char *volume_dir, const char *sums, int running,
-                struct places *out, struct err *e)
+int host_dependencies_check(const struct domain_needs *needs, const char *volume_dir, const char *sums,
+                            int running, struct host_dependencies *out, struct err *e)
 {
-    struct look l = {.out = out, .running = running, .e = e};
-    int rc = shared_init(&l.mounts, 0, volume_dir);
+    struct dependency_check l = {.out = out, .running = running, .e = e};
+    int rc = mount_table_init(&l.mounts, 0, volume_dir);
 
     memset(out, 0, sizeof *out);
     if (rc != RC_OK) {
@@ -419,7 +424,7 @@ int places_look(const struct domain_needs *needs, const char *volume_dir, const 
     }
     (void)files_read(sums, SUMS_MAX, &l.known, NULL);
     for (size_t i = 0; i < needs->n && rc == RC_OK; i++, out->looked++) {
-        rc = look_at(&l, &needs->v[i]);
+        rc = check_dependency(&l, &needs->v[i]);
     }
     if (rc == RC_OK && l.used.len > 0 && !l.used.failed &&
         (l.used.len != l.known.len || memcmp(l.used.data, l.known.data, l.used.len) != 0)) {
@@ -427,6 +432,6 @@ int places_look(const struct domain_needs *needs, const char *volume_dir, const 
     }
     buf_fini(&l.known);
     buf_fini(&l.used);
-    shared_fini(&l.mounts);
+    mount_table_fini(&l.mounts);
     return rc;
 }

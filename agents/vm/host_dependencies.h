@@ -11,7 +11,7 @@
 
 #include "domain/needs.h"
 
-struct places {
+struct host_dependencies {
     uint64_t files;    /* checksum of all dependencies outside volumes; 0: none */
     char own[512];     /* the first of them, such as "its kernel '/srv/vmlinuz'", or "" */
     char lacks[512];   /* the first missing dependency, or "" */
@@ -25,7 +25,7 @@ struct places {
  * need not exist. `running` is the PID of the VM's QEMU on this host, or 0; if set, replaced disk files
  * are detected. Returns RC_OK, or sets e.
  */
-int places_look(const struct domain_needs *needs, const char *volume_dir, const char *sums, int running,
-                struct places *out, struct err *e);
+int host_dependencies_check(const struct domain_needs *needs, const char *volume_dir, const char *sums,
+                            int running, struct host_dependencies *out, struct err *e);
 
 #endif

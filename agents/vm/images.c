@@ -20,7 +20,7 @@
 #define REASON_SIZE 340
 
 /* The cluster's record of the images (given), and the files and overlays found on the volumes now. */
-struct check {
+struct images_scan {
     struct image_set given, files, overlays;
     struct buf record; /* the new record */
     struct err e;
@@ -31,7 +31,7 @@ static bool mode_is(const char *mode)
     return strcmp(ocf_get("image_check"), mode) == 0;
 }
 
-static int read_given(struct check *c)
+static int read_cluster_record(struct images_scan *c)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = *ocf_get("images") != '\0' ? files_read(ocf_get("images"), LIST_MAX, &b, &c->e) : RC_OK;
@@ -39,14 +39,14 @@ static int read_given(struct check *c)
     return rc == RC_OK && b.len > 0 ? image_set_parse((const char *)b.data, &c->given, &c->e) : rc;
 }
 
-static int read_files(struct check *c)
+static int read_files(struct images_scan *c)
 {
-    int rc = read_given(c);
+    int rc = read_cluster_record(c);
 
     return rc == RC_OK ? image_set_of(&vm.domain, ocf_get("volume_dir"), &c->files, &c->e) : rc;
 }
 
-static int find_overlays(struct check *c, bool neighbours)
+static int find_overlays(struct images_scan *c, bool neighbours)
 {
     CLEANUP(backing_cache_close) struct backing_cache cache;
 
@@ -55,7 +55,7 @@ static int find_overlays(struct check *c, bool neighbours)
 }
 
 /* Frees the check, and returns the OCF code for rc. */
-static int check_fini(struct check *c, int rc)
+static int check_fini(struct images_scan *c, int rc)
 {
     image_set_fini(&c->given);
     image_set_fini(&c->files);
@@ -64,7 +64,7 @@ static int check_fini(struct check *c, int rc)
     return rc == RC_OK ? OCF_SUCCESS : ocf_fail_err(OCF_ERR_GENERIC, &c->e);
 }
 
-static const struct image_entry *recorded(const struct check *c, const char *path)
+static const struct image_entry *find_recorded_entry(const struct images_scan *c, const char *path)
 {
     return image_set_find(&c->given, path, IMAGE_DISK, IMAGE_LOST);
 }
@@ -76,7 +76,7 @@ static bool is_older(const struct image_entry *now, const struct image_entry *be
 
 /* ---- building the new record ---- */
 
-static void keep(struct check *c, const struct image_entry *entry, enum image_kind kind)
+static void add_to_record(struct images_scan *c, const struct image_entry *entry, enum image_kind kind)
 {
     struct image_entry kept = *entry;
 
@@ -86,7 +86,7 @@ static void keep(struct check *c, const struct image_entry *entry, enum image_ki
     }
 }
 
-static int say_record(struct check *c, const char *end)
+static int print_record(struct images_scan *c, const char *end)
 {
     const char *at = image_list_text(&c->record);
 
@@ -115,7 +115,7 @@ static const char *time_text(uint64_t ns, char out[32])
 }
 
 /* Returns the last 100 characters of a path for a message, because the end is the most informative part. */
-static const char *tail(const char *path)
+static const char *path_tail(const char *path)
 {
     size_t len = strlen(path);
 
@@ -124,7 +124,7 @@ static const char *tail(const char *path)
 
 /* Returns true if a marker file shows that a backup or replication has opened the stopped VM's image. They
  * write their bitmaps to it. */
-static bool is_open_at_rest(const char *path)
+static bool has_backup_marker(const char *path)
 {
     char mark[PATH_MAX];
     int fd;
@@ -144,14 +144,15 @@ static bool is_modified(const struct image_file *file, const struct image_entry 
     return (ocf_bool("images_sealed") && !domain_shares(&vm.domain, file->entry.path)
                 ? file->entry.mtime_ns != before->mtime_ns
                 : is_older(&file->entry, before)) &&
-           !is_open_at_rest(file->entry.path) && image_probe(&again) == 0 &&
+           !has_backup_marker(file->entry.path) && image_probe(&again) == 0 &&
            again.entry.mtime_ns != before->mtime_ns;
 }
 
 /* Returns true if the file was replaced or modified since the VM last used it, and explains that in `why`. */
-static bool differs(const struct check *c, const struct image_file *file, char why[REASON_SIZE])
+static bool differs_from_record(const struct images_scan *c, const struct image_file *file,
+                                char why[REASON_SIZE])
 {
-    const struct image_entry *now = &file->entry, *before = recorded(c, now->path);
+    const struct image_entry *now = &file->entry, *before = find_recorded_entry(c, now->path);
     char is[32], was[32];
 
     if (before == NULL || now->inode == 0) {
@@ -161,14 +162,14 @@ static bool differs(const struct check *c, const struct image_file *file, char w
         (void)snprintf(why, REASON_SIZE,
                        "image '%.100s' (disk %s, modified %s) is not the file that the VM last used, and may "
                        "be an older copy",
-                       tail(now->path), now->target, time_text(now->mtime_ns, is));
+                       path_tail(now->path), now->target, time_text(now->mtime_ns, is));
         return true;
     }
     if (is_modified(file, before)) {
         (void)snprintf(why, REASON_SIZE,
                        "image '%.100s' (disk %s) was modified while the VM was off, and may be an older copy "
                        "(modified %s, expected %s)",
-                       tail(now->path), now->target, time_text(now->mtime_ns, is),
+                       path_tail(now->path), now->target, time_text(now->mtime_ns, is),
                        time_text(before->mtime_ns, was));
         return true;
     }
@@ -178,7 +179,7 @@ static bool differs(const struct check *c, const struct image_file *file, char w
 /* Returns true if the record lists the overlay as obsolete, because the VM has since run on its backing
  * file, as after a block commit. The time is compared too, because the next snapshot may get the same name
  * and inode. */
-static bool is_known(const struct check *c, const struct image_file *overlay)
+static bool overlay_is_obsolete(const struct images_scan *c, const struct image_file *overlay)
 {
     const struct image_entry *known =
         image_set_find(&c->given, overlay->entry.path, IMAGE_OVERLAY, IMAGE_KNOWN);
@@ -187,11 +188,12 @@ static bool is_known(const struct check *c, const struct image_file *overlay)
            (known->mtime_ns == 0 || known->mtime_ns == overlay->entry.mtime_ns);
 }
 
-static bool is_newer(const struct check *c, const struct image_file *overlay, char why[REASON_SIZE])
+static bool overlay_blocks_start(const struct images_scan *c, const struct image_file *overlay,
+                                 char why[REASON_SIZE])
 {
     const struct image_entry *base = &c->files.v[overlay->base].entry;
 
-    if (is_known(c, overlay) || (!overlay->foreign && overlay->entry.mtime_ns < base->mtime_ns)) {
+    if (overlay_is_obsolete(c, overlay) || (!overlay->foreign && overlay->entry.mtime_ns < base->mtime_ns)) {
         return false;
     }
     (void)snprintf(why, REASON_SIZE,
@@ -200,19 +202,19 @@ static bool is_newer(const struct check *c, const struct image_file *overlay, ch
                          "'%.100s'; starting this VM would corrupt that disk"
                        : "image '%.100s' (disk %s) has a newer overlay, '%.100s'; if started, the VM would "
                          "not see the overlay's data, and its writes would corrupt the overlay",
-                   tail(base->path), base->target, tail(overlay->entry.path));
+                   path_tail(base->path), base->target, path_tail(overlay->entry.path));
     return true;
 }
 
 /* Prints each reason not to start the VM, and returns their number. Copies the first reason to `first`. */
-static unsigned say_objections(const struct check *c, char first[REASON_SIZE])
+static unsigned print_stale_images(const struct images_scan *c, char first[REASON_SIZE])
 {
     char why[REASON_SIZE];
     unsigned n = 0;
 
     for (size_t i = 0; i < c->files.n + c->overlays.n; i++) {
-        if (i < c->files.n ? differs(c, &c->files.v[i], why)
-                           : is_newer(c, &c->overlays.v[i - c->files.n], why)) {
+        if (i < c->files.n ? differs_from_record(c, &c->files.v[i], why)
+                           : overlay_blocks_start(c, &c->overlays.v[i - c->files.n], why)) {
             ocf_say("stale: %s", why);
             if (n++ == 0) {
                 memcpy(first, why, REASON_SIZE);
@@ -224,7 +226,7 @@ static unsigned say_objections(const struct check *c, char first[REASON_SIZE])
 
 /* Checks the images before a start. Mode "first" does not search the disks' directories, because an older
  * version ran the VM and did not record the overlays that its block commits left. */
-static int check_start(struct check *c)
+static int check_start(struct images_scan *c)
 {
     char first[REASON_SIZE], more[32] = "";
     int rc = read_files(c);
@@ -234,7 +236,7 @@ static int check_start(struct check *c)
     if (rc != RC_OK) {
         return rc;
     }
-    n = say_objections(c, first);
+    n = print_stale_images(c, first);
     if (n > 0 && !mode_is("confirmed") && !mode_is("add")) {
         if (n > 1) {
             (void)snprintf(more, sizeof more, "; %u more like this", n - 1);
@@ -242,27 +244,27 @@ static int check_start(struct check *c)
         return err_set(&c->e, RC_REFUSED, "%s%s" IMAGE_RULE, first, more);
     }
     for (size_t i = 0; i < c->files.n && !mode_is("add"); i++) {
-        keep(c, &c->files.v[i].entry, c->files.v[i].entry.kind);
+        add_to_record(c, &c->files.v[i].entry, c->files.v[i].entry.kind);
     }
     for (size_t i = 0; i < c->overlays.n; i++) {
-        keep(c, &c->overlays.v[i].entry, IMAGE_KNOWN);
+        add_to_record(c, &c->overlays.v[i].entry, IMAGE_KNOWN);
     }
-    return say_record(c, "running");
+    return print_record(c, "running");
 }
 
 int images_check_start(void)
 {
-    struct check c = {.e = ERR_INIT};
+    struct images_scan c = {.e = ERR_INIT};
 
     return *ocf_get("image_check") == '\0' ? OCF_SUCCESS : check_fini(&c, check_start(&c));
 }
 
 /* Before many VMs are added, prints those whose disks may have an overlay. Only they need the check of
  * mode "add". */
-static int screen(struct check *c)
+static int screen_for_overlays(struct images_scan *c)
 {
     const char *name = NULL;
-    int rc = read_given(c);
+    int rc = read_cluster_record(c);
 
     rc = rc == RC_OK ? image_set_bases(&c->given, &c->files, &c->e) : rc;
     for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
@@ -275,16 +277,16 @@ static int screen(struct check *c)
             name = NULL;
         }
     }
-    return rc == RC_OK ? say_record(c, "screened") : rc;
+    return rc == RC_OK ? print_record(c, "screened") : rc;
 }
 
 /* ---- while the VM runs (D11) ---- */
 
-enum held {
-    HELD_NOT,
-    HELD_READING,
-    HELD_WRITING,
-    HELD_UNNAMED /* QEMU's open file was deleted or replaced at this path */
+enum open_state {
+    NOT_OPEN,
+    OPEN_READING,
+    OPEN_WRITING,
+    OPEN_UNNAMED /* QEMU's open file was deleted or replaced at this path */
 };
 
 /* Whether an open file is the image. `st` is NULL if the file's status is unknown; `named` says whether it
@@ -300,8 +302,8 @@ static bool is_same_image(const struct stat *st, bool named, const struct image_
            (st->st_dev == file->dev || st->st_ino == inode_before || named);
 }
 
-static enum held held_by_fd(int dir, const char *fd, const struct image_file *file, const char *real,
-                            uint64_t inode_before)
+static enum open_state fd_open_state(int dir, const char *fd, const struct image_file *file, const char *real,
+                                     uint64_t inode_before)
 {
     size_t len = strlen(real);
     char link[PATH_MAX];
@@ -311,22 +313,23 @@ static enum held held_by_fd(int dir, const char *fd, const struct image_file *fi
 
     link[n > 0 ? n : 0] = '\0';
     if (link[0] != '/' || strncmp(link, "/dev/", 5) == 0) {
-        return HELD_NOT;
+        return NOT_OPEN;
     }
     named = strncmp(link, real, len) == 0 && (link[len] == '\0' || strcmp(link + len, " (deleted)") == 0);
     known = fstatat(dir, fd, &st, 0) == 0 && S_ISREG(st.st_mode);
     if (is_same_image(known ? &st : NULL, named, file, inode_before)) {
         return fstatat(dir, fd, &mode, AT_SYMLINK_NOFOLLOW) == 0 && (mode.st_mode & S_IWUSR) != 0
-                   ? HELD_WRITING
-                   : HELD_READING;
+                   ? OPEN_WRITING
+                   : OPEN_READING;
     }
-    return named || (known && st.st_ino == inode_before) ? HELD_UNNAMED : HELD_NOT;
+    return named || (known && st.st_ino == inode_before) ? OPEN_UNNAMED : NOT_OPEN;
 }
 
-static enum held held_by(int pid, const struct image_file *file, const struct image_entry *before)
+static enum open_state qemu_open_state(int pid, const struct image_file *file,
+                                       const struct image_entry *before)
 {
     char path[64], real[PATH_MAX];
-    enum held held = HELD_NOT;
+    enum open_state held = NOT_OPEN;
     const struct dirent *de;
     bool unnamed = false;
     AUTO_CLOSEDIR DIR *dir = NULL;
@@ -337,23 +340,24 @@ static enum held held_by(int pid, const struct image_file *file, const struct im
     (void)snprintf(path, sizeof path, "/proc/%d/fd", pid);
     dir = opendir(path);
     while (dir != NULL && (de = readdir(dir)) != NULL) {
-        enum held one = held_by_fd(dirfd(dir), de->d_name, file, real, before != NULL ? before->inode : 0);
+        enum open_state one =
+            fd_open_state(dirfd(dir), de->d_name, file, real, before != NULL ? before->inode : 0);
 
-        unnamed = unnamed || one == HELD_UNNAMED;
-        held = one != HELD_UNNAMED && one > held ? one : held;
+        unnamed = unnamed || one == OPEN_UNNAMED;
+        held = one != OPEN_UNNAMED && one > held ? one : held;
     }
-    return held == HELD_NOT && unnamed ? HELD_UNNAMED : held;
+    return held == NOT_OPEN && unnamed ? OPEN_UNNAMED : held;
 }
 
 /* Keeps the recorded backing files of a lost image, because its header cannot be read. */
-static void keep_backing(struct check *c, const char *target)
+static void record_old_backing_files(struct images_scan *c, const char *target)
 {
     for (size_t i = 0; i < c->given.n; i++) {
         const struct image_entry *entry = &c->given.v[i].entry;
 
         if (entry->kind == IMAGE_BACKING && strcmp(entry->target, target) == 0 &&
             image_set_find(&c->files, entry->path, IMAGE_DISK, IMAGE_BACKING) == NULL) {
-            keep(c, entry, IMAGE_BACKING);
+            add_to_record(c, entry, IMAGE_BACKING);
         }
     }
 }
@@ -369,28 +373,28 @@ static void remove_mark(const char *path)
 }
 
 /* Records the files that QEMU has open. *lost gets the path of one that was deleted or replaced, or NULL. */
-static int keep_files(struct check *c, int pid, const char **lost)
+static int record_open_files(struct images_scan *c, int pid, const char **lost)
 {
     int rc = RC_OK;
 
     *lost = NULL;
     for (size_t i = 0; i < c->files.n; i++) {
         struct image_entry now = c->files.v[i].entry;
-        const struct image_entry *before = recorded(c, now.path);
-        enum held held = held_by(pid, &c->files.v[i], before);
+        const struct image_entry *before = find_recorded_entry(c, now.path);
+        enum open_state held = qemu_open_state(pid, &c->files.v[i], before);
 
-        if (held == HELD_WRITING) {
+        if (held == OPEN_WRITING) {
             remove_mark(now.path);
         }
-        if (held == HELD_UNNAMED) {
+        if (held == OPEN_UNNAMED) {
             *lost = c->files.v[i].entry.path;
-            keep(c, before != NULL ? before : &now, IMAGE_LOST);
-            keep_backing(c, now.target);
-        } else if (held != HELD_NOT) {
+            add_to_record(c, before != NULL ? before : &now, IMAGE_LOST);
+            record_old_backing_files(c, now.target);
+        } else if (held != NOT_OPEN) {
             if (before != NULL && before->inode == now.inode && before->mtime_ns < now.mtime_ns) {
                 now.mtime_ns = before->mtime_ns; /* the guest's writes do not change the record */
             }
-            keep(c, &now, now.kind);
+            add_to_record(c, &now, now.kind);
         } else if (now.kind == IMAGE_DISK) {
             rc = err_set(&c->e, RC_BUSY, "disk image '%s' is not open in the VM's QEMU process", now.path);
         }
@@ -401,38 +405,39 @@ static int keep_files(struct check *c, int pid, const char **lost)
 /* Records obsolete overlays (D10). An overlay is obsolete only if QEMU writes to its backing file;
  * otherwise it is a new snapshot that the definition does not name yet. A clone that another VM uses is
  * not added, so a start still needs confirmation. */
-static void keep_overlays(struct check *c, int pid)
+static void record_obsolete_overlays(struct images_scan *c, int pid)
 {
     for (size_t i = 0; i < c->overlays.n; i++) {
         const struct image_file *overlay = &c->overlays.v[i], *base = &c->files.v[overlay->base];
 
-        if (is_known(c, overlay) ||
-            (!overlay->foreign && held_by(pid, base, recorded(c, base->entry.path)) == HELD_WRITING)) {
+        if (overlay_is_obsolete(c, overlay) ||
+            (!overlay->foreign &&
+             qemu_open_state(pid, base, find_recorded_entry(c, base->entry.path)) == OPEN_WRITING)) {
             struct image_entry entry = overlay->entry;
-            bool scratch = held_by(pid, overlay, NULL) != HELD_NOT; /* a backup job's scratch file */
+            bool scratch = qemu_open_state(pid, overlay, NULL) != NOT_OPEN; /* a backup job's scratch file */
 
             entry.mtime_ns = scratch ? 0 : entry.mtime_ns;
-            keep(c, &entry, scratch ? IMAGE_KNOWN : IMAGE_OVERLAY);
+            add_to_record(c, &entry, scratch ? IMAGE_KNOWN : IMAGE_OVERLAY);
         }
     }
 }
 
 /* Prints the record of a running VM's images. With `guard`, does so only if an image is lost, and then
  * returns RC_REFUSED. */
-static int check_running(struct check *c, bool guard)
+static int check_running(struct images_scan *c, bool guard)
 {
     int pid = qemu_find(vm.uuid),
         rc = pid > 0 ? read_files(c) : err_set(&c->e, RC_NOT_FOUND, "the VM is not running");
     const char *lost = NULL;
 
-    rc = rc == RC_OK ? keep_files(c, pid, &lost) : rc;
+    rc = rc == RC_OK ? record_open_files(c, pid, &lost) : rc;
     if (guard && lost == NULL) {
         return RC_OK;
     }
     rc = rc == RC_OK ? find_overlays(c, true) : rc;
     if (rc == RC_OK) {
-        keep_overlays(c, pid);
-        rc = say_record(c, "running");
+        record_obsolete_overlays(c, pid);
+        rc = print_record(c, "running");
     }
     return guard ? RC_REFUSED : rc;
 }
@@ -453,10 +458,10 @@ static bool image_may_have_changed(const struct image_file *recorded)
 
 /* Prints the VMs whose images may have changed. Uses neither libvirt nor /proc, so that it is cheap for
  * many VMs. */
-static int watch(struct check *c)
+static int report_changed_vms(struct images_scan *c)
 {
     const char *uuid = NULL;
-    int rc = read_given(c);
+    int rc = read_cluster_record(c);
 
     for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
         const struct image_entry *before = &c->given.v[i].entry;
@@ -475,9 +480,9 @@ static int watch(struct check *c)
 
 /* Prints the record with the files' final modification times. A file that was replaced keeps its old
  * entry, so that the next start detects it. */
-static int seal(struct check *c)
+static int record_stopped_images(struct images_scan *c)
 {
-    int rc = read_given(c);
+    int rc = read_cluster_record(c);
 
     for (size_t i = 0; i < c->given.n && rc == RC_OK; i++) {
         const struct image_entry *before = &c->given.v[i].entry;
@@ -487,23 +492,24 @@ static int seal(struct check *c)
         if (error != 0 && error != ENOENT) {
             rc = err_set(&c->e, RC_IO, "cannot read image '%s': %s", before->path, strerror(error));
         }
-        keep(c, now.entry.inode == before->inode && !is_older(&now.entry, before) ? &now.entry : before,
-             before->kind);
+        add_to_record(c,
+                      now.entry.inode == before->inode && !is_older(&now.entry, before) ? &now.entry : before,
+                      before->kind);
     }
-    return rc == RC_OK ? say_record(c, "stopped") : rc;
+    return rc == RC_OK ? print_record(c, "stopped") : rc;
 }
 
 /* ---- the actions ---- */
 
 static int check_images(struct action *a)
 {
-    struct check c = {.e = ERR_INIT};
+    struct images_scan c = {.e = ERR_INIT};
 
     (void)a;
-    return check_fini(&c, mode_is("watch")     ? watch(&c)
-                          : mode_is("screen")  ? screen(&c)
+    return check_fini(&c, mode_is("watch")     ? report_changed_vms(&c)
+                          : mode_is("screen")  ? screen_for_overlays(&c)
                           : mode_is("running") ? check_running(&c, false)
-                          : mode_is("stopped") ? seal(&c)
+                          : mode_is("stopped") ? record_stopped_images(&c)
                                                : check_start(&c));
 }
 
@@ -523,9 +529,9 @@ const struct action_row action_images = {
     .run = check_images,
 };
 
-static int do_guard(void)
+static int check_last_copy_in_child(void)
 {
-    struct check c = {.e = ERR_INIT};
+    struct images_scan c = {.e = ERR_INIT};
     bool lost = vm_definition(&vm.domain, &c.e) == RC_OK && qemu_uuid(vm.domain.uuid, vm.uuid) &&
                 check_running(&c, true) == RC_REFUSED;
 
@@ -534,17 +540,17 @@ static int do_guard(void)
     return lost ? OCF_ERR_GENERIC : OCF_SUCCESS;
 }
 
-static int do_seal(void)
+static int record_stopped_in_child(void)
 {
-    struct check c = {.e = ERR_INIT};
+    struct images_scan c = {.e = ERR_INIT};
 
-    (void)seal(&c); /* on failure, the cluster retries later */
+    (void)record_stopped_images(&c); /* on failure, the cluster retries later */
     return check_fini(&c, RC_OK);
 }
 
 /* Runs fn in a child and passes on its output. Returns -1 if the storage hangs, which must not prevent a
  * stop. */
-static int ask(int (*fn)(void))
+static int run_in_child(int (*fn)(void))
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     long ms = ocf_left_ms() / 8;
@@ -559,17 +565,17 @@ static int ask(int (*fn)(void))
 
 /* The agent checks again, because the image may have been deleted so recently that the cluster does not
  * know yet (D11). */
-int images_guard(void)
+int images_check_last_copy(void)
 {
-    return mode_is("guard") && ask(do_guard) == OCF_ERR_GENERIC
+    return mode_is("guard") && run_in_child(check_last_copy_in_child) == OCF_ERR_GENERIC
                ? ocf_fail(OCF_ERR_GENERIC, "a disk image was deleted or replaced, and its data now exists "
                                            "only in the running VM (D11)")
                : OCF_SUCCESS;
 }
 
-void images_seal(void)
+void images_record_stopped(void)
 {
     if (*ocf_get("images") != '\0') {
-        (void)ask(do_seal);
+        (void)run_in_child(record_stopped_in_child);
     }
 }

@@ -12,8 +12,8 @@
 int images_check_start(void);
 
 /* Before a stop or save, fails if the running VM holds the last copy of a disk (D11). Returns an OCF code. */
-int images_guard(void);
+int images_check_last_copy(void);
 /* After a stop, prints the record with the files' final modification times. */
-void images_seal(void);
+void images_record_stopped(void);
 
 #endif

@@ -213,7 +213,7 @@ void inventory_print(const struct inventory *inv, bool detail, FILE *out)
         (void)fprintf(out, "%s%s%s", v->marked ? " marked" : "", v->autostart ? " autostart" : "",
                       v->defined ? " defined" : "");
         if (detail && v->ended && state == VIRT_ABSENT) {
-            (void)fprintf(out, " cause=%s why=", cause_word(v->cause.kind));
+            (void)fprintf(out, " cause=%s why=", cause_keyword(v->cause.kind));
             put_text(v->cause.text, out);
         }
         (void)fputc('\n', out);

@@ -236,7 +236,7 @@ static int start(struct action *a)
         return vm_fail("query libvirt for");
     }
     if (!found) {
-        tpm_end(vm.uuid); /* that of a start that was given up */
+        tpm_stop_if_unused(vm.uuid); /* that of a start that was given up */
     }
     if (!found && qemu_find(vm.uuid) != 0) {
         return ocf_fail(OCF_ERR_GENERIC,
@@ -246,26 +246,27 @@ static int start(struct action *a)
     }
     if (!found) {
         rc = vm_check_needs();
-        rc = rc == OCF_SUCCESS && (chain_name(&vm.domain) != RC_OK || io_error_pauses(&vm.domain) != RC_OK ||
+        rc = rc == OCF_SUCCESS && (domain_add_backing_chains(&vm.domain) != RC_OK ||
+                                   io_error_pauses(&vm.domain) != RC_OK ||
                                    (*ocf_get("cpu_model") != '\0' &&
                                     cpu_use_cluster_model(a->conn, &vm.domain, ocf_get("cpu_model"),
                                                           ocf_get("cpu_flags")) != RC_OK))
                  ? ocf_fail(OCF_ERR_GENERIC, "VM '%s': out of memory", vm.name)
                  : rc;
         rc = rc == OCF_SUCCESS ? vm_lock_disks() : rc;
-        rc = rc == OCF_SUCCESS ? firmware_begin(&vm.domain) : rc;
+        rc = rc == OCF_SUCCESS ? firmware_prepare_start(&vm.domain) : rc;
         if (rc != OCF_SUCCESS) {
-            disk_keeper_end(vm.uuid);
+            disk_keeper_stop(vm.uuid);
             return rc;
         }
         dom = virDomainCreateXML(a->conn, vm.domain.xml, 0);
         if (!dom) {
             rc = vm_fail_start("start");
-            tpm_end(vm.uuid);
-            disk_keeper_end(vm.uuid);
+            tpm_stop_if_unused(vm.uuid);
+            disk_keeper_stop(vm.uuid);
             return rc;
         }
-        firmware_began();
+        firmware_mark_started();
         virt_mark(dom);
     }
     if (bounded_cancelled()) {
@@ -381,7 +382,7 @@ static bool shut_down(virDomainPtr dom, long until)
         if (bounded_cancelled() || virt_state(dom) != VIRT_RUNNING) {
             break; /* a paused guest hears nothing, and must not be resumed for it (S7) */
         }
-        action_note_lock();
+        action_record_in_lock();
         (void)virDomainShutdownFlags(dom, ways[asked++ % 2]); /* a refusal now (a job in the way) may pass */
         if (qemu_wait_end(vm.uuid, left < RESEND_MS ? left : RESEND_MS) == 0) {
             return true;
@@ -401,9 +402,9 @@ static int stop_in(virConnectPtr conn, long until)
 
     if (found > 0) {
         last_xml = last_xml ? last_xml : virDomainGetXMLDesc(dom, 0);
-        vm_tell_last_changes(dom);
+        vm_report_final_changes(dom);
         if (!ocf_bool("force")) {
-            snapshots_keep_last(dom);
+            snapshots_save_before_stop(dom);
         }
         if (!shut_down(dom, until) && !bounded_cancelled() && virDomainDestroy(dom) < 0) {
             ocf_say("note: libvirt could not forcibly stop the VM: %s", virt_why());
@@ -457,7 +458,7 @@ static int stop(struct action *a)
         }
     }
     if (rc == OCF_SUCCESS) {
-        firmware_ended(last_xml);
+        firmware_copy_after_stop(last_xml);
     }
     free(last_xml);
     last_xml = NULL;
@@ -480,7 +481,7 @@ static void finish_stop(struct action *a, int rc)
 {
     (void)a;
     if (rc == OCF_SUCCESS) {
-        images_seal();
+        images_record_stopped();
     }
 }
 
@@ -544,7 +545,7 @@ static int leave_placeholders(struct action *a)
     int rc = reopen_images(a->dom, &a->error);
 
     if (rc == RC_CORRUPT && virDomainDestroy(a->dom) == 0) {
-        action_note_stop();
+        action_record_stop();
         return ocf_fail(OCF_ERR_GENERIC, "VM '%s' was stopped and must boot again, because %s (D13)", vm.name,
                         a->error.msg);
     }
@@ -613,7 +614,7 @@ static int resume(struct action *a)
         clock_set(a->dom);
     }
     if (ocf_bool("disks_moved")) {
-        snapshots_tell(a->dom);
+        snapshots_sync_and_report(a->dom);
     }
     say_moved();
     spent();

@@ -22,7 +22,7 @@
 
 /* Reads the file whose path is given printf-style. The text is valid until b is reused, and is "" if the
  * file cannot be read. */
-static __attribute__((format(printf, 2, 3))) const char *text_of(struct buf *b, const char *fmt, ...)
+static __attribute__((format(printf, 2, 3))) const char *read_file_text(struct buf *b, const char *fmt, ...)
 {
     char path[PATH_MAX], chunk[4096];
     AUTO_FCLOSE FILE *f = NULL;
@@ -42,7 +42,7 @@ static __attribute__((format(printf, 2, 3))) const char *text_of(struct buf *b, 
 }
 
 /* Skips `words` words of the text and returns the number that follows, or 0 if there is none. */
-static uint64_t word_at(const char *text, unsigned words)
+static uint64_t number_after_words(const char *text, unsigned words)
 {
     for (; text != NULL && words > 0; words--) {
         text += strspn(text, " \t");
@@ -51,21 +51,21 @@ static uint64_t word_at(const char *text, unsigned words)
     return text != NULL ? strtoull(text, NULL, 10) : 0;
 }
 
-static const char *behind(const char *text, const char *label)
+static const char *text_after(const char *text, const char *label)
 {
     const char *at = strstr(text, label);
 
     return at != NULL ? at + strlen(label) : NULL;
 }
 
-static uint64_t ticks_us(uint64_t ticks)
+static uint64_t ticks_to_us(uint64_t ticks)
 {
     return ticks * (1000000 / (uint64_t)sysconf(_SC_CLK_TCK));
 }
 
 /* Returns the time that the vCPU threads have waited for a host CPU (libvirt's vcpu.N.delay). QEMU names
  * these threads "CPU 0/KVM", "CPU 0/TCG" or "ALL CPUs/TCG". */
-static uint64_t ready_us(struct buf *b, pid_t pid)
+static uint64_t vcpu_wait_us(struct buf *b, pid_t pid)
 {
     AUTO_CLOSEDIR DIR *tasks = NULL;
     const struct dirent *de;
@@ -75,10 +75,10 @@ static uint64_t ready_us(struct buf *b, pid_t pid)
     (void)snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
     tasks = opendir(path);
     while (tasks != NULL && (de = readdir(tasks)) != NULL) {
-        const char *name = de->d_name[0] != '.' ? text_of(b, "%s/%s/comm", path, de->d_name) : "";
+        const char *name = de->d_name[0] != '.' ? read_file_text(b, "%s/%s/comm", path, de->d_name) : "";
 
         if (strncmp(name, "CPU ", 4) == 0 || strncmp(name, "ALL CPUs", 8) == 0) {
-            ns += word_at(text_of(b, "%s/%s/schedstat", path, de->d_name), 1);
+            ns += number_after_words(read_file_text(b, "%s/%s/schedstat", path, de->d_name), 1);
         }
     }
     return ns / 1000;
@@ -88,10 +88,10 @@ static uint64_t ready_us(struct buf *b, pid_t pid)
  * begin with spaces and "NAME:". */
 static uint64_t device_bytes(const char *devices, const char *name, size_t len)
 {
-    for (const char *line = devices; line != NULL; line = behind(line, "\n")) {
+    for (const char *line = devices; line != NULL; line = text_after(line, "\n")) {
         line += strspn(line, " ");
         if (strncmp(line, name, len) == 0 && line[len] == ':') {
-            return word_at(line + len + 1, 0) + word_at(line + len + 1, 8);
+            return number_after_words(line + len + 1, 0) + number_after_words(line + len + 1, 8);
         }
     }
     return 0;
@@ -100,11 +100,11 @@ static uint64_t device_bytes(const char *devices, const char *name, size_t len)
 /* Returns the VM's total network traffic. libvirt's status file names the host device of each interface. */
 static uint64_t network_bytes(struct buf *b, const char *vm_name, const char *devices)
 {
-    const char *at = text_of(b, "%s/%s.xml", ocf_get("libvirt_run_dir"), vm_name);
+    const char *at = read_file_text(b, "%s/%s.xml", ocf_get("libvirt_run_dir"), vm_name);
     uint64_t bytes = 0;
 
-    while ((at = behind(at, "<interface ")) != NULL) {
-        const char *end = strstr(at, "</interface>"), *name = behind(at, "<target dev='");
+    while ((at = text_after(at, "<interface ")) != NULL) {
+        const char *end = strstr(at, "</interface>"), *name = text_after(at, "<target dev='");
 
         if (name != NULL && end != NULL && name < end) {
             bytes += device_bytes(devices, name, strcspn(name, "'"));
@@ -131,17 +131,18 @@ static void add_vhost_ticks(struct buf *b, const struct qemu *list, size_t n, ui
 
     while (proc != NULL && (de = readdir(proc)) != NULL) {
         const char *stat =
-            isdigit((unsigned char)de->d_name[0]) ? text_of(b, "/proc/%s/stat", de->d_name) : "";
+            isdigit((unsigned char)de->d_name[0]) ? read_file_text(b, "/proc/%s/stat", de->d_name) : "";
         const char *fields = strrchr(stat, ')');
         const struct qemu *owner;
         struct qemu key;
 
-        if (sscanf(stat, "%*d (vhost-%d", &key.pid) != 1 || (word_at(fields, 7) & PF_KTHREAD) == 0) {
+        if (sscanf(stat, "%*d (vhost-%d", &key.pid) != 1 ||
+            (number_after_words(fields, 7) & PF_KTHREAD) == 0) {
             continue;
         }
         owner = bsearch(&key, list, n, sizeof *list, compare_pids);
         if (owner != NULL) {
-            ticks[owner - list] += word_at(fields, 12) + word_at(fields, 13);
+            ticks[owner - list] += number_after_words(fields, 12) + number_after_words(fields, 13);
         }
     }
 }
@@ -149,17 +150,19 @@ static void add_vhost_ticks(struct buf *b, const struct qemu *list, size_t n, ui
 static void print_vm(struct buf *b, const struct qemu *q, uint64_t vhost_ticks, const char *devices)
 {
     const char *stat =
-        strrchr(text_of(b, "/proc/%d/stat", (int)q->pid), ')'); /* the process name may contain ')' */
-    uint64_t cpu = ticks_us(word_at(stat, 12) + word_at(stat, 13) + vhost_ticks), swap, disk;
+        strrchr(read_file_text(b, "/proc/%d/stat", (int)q->pid), ')'); /* the process name may contain ')' */
+    uint64_t cpu = ticks_to_us(number_after_words(stat, 12) + number_after_words(stat, 13) + vhost_ticks),
+             swap, disk;
     const char *io;
 
     if (stat == NULL) {
         return; /* the process has exited */
     }
-    swap = word_at(behind(text_of(b, "/proc/%d/status", (int)q->pid), "\nVmSwap:"), 0);
-    io = text_of(b, "/proc/%d/io", (int)q->pid);
-    disk = word_at(behind(io, "\nread_bytes:"), 0) + word_at(behind(io, "\nwrite_bytes:"), 0);
-    printf("vm %s %d %" PRIu64 " %" PRIu64, q->uuid, (int)q->pid, cpu, ready_us(b, q->pid));
+    swap = number_after_words(text_after(read_file_text(b, "/proc/%d/status", (int)q->pid), "\nVmSwap:"), 0);
+    io = read_file_text(b, "/proc/%d/io", (int)q->pid);
+    disk = number_after_words(text_after(io, "\nread_bytes:"), 0) +
+           number_after_words(text_after(io, "\nwrite_bytes:"), 0);
+    printf("vm %s %d %" PRIu64 " %" PRIu64, q->uuid, (int)q->pid, cpu, vcpu_wait_us(b, q->pid));
     printf(" %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", swap, disk, network_bytes(b, q->name, devices));
 }
 
@@ -167,18 +170,18 @@ static void print_host(struct buf *b)
 {
     static const unsigned busy[] = {1, 2, 3, 6,
                                     7}; /* user, nice, system, irq and softirq in the "cpu" line */
-    const char *stat = text_of(b, "/proc/stat");
+    const char *stat = read_file_text(b, "/proc/stat");
     uint64_t ticks = 0, stall_us;
     struct timespec now;
 
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
     for (size_t i = 0; i < sizeof busy / sizeof *busy; i++) {
-        ticks += word_at(stat, busy[i]);
+        ticks += number_after_words(stat, busy[i]);
     }
-    stall_us = word_at(behind(text_of(b, "/proc/pressure/memory"), "total="), 0);
+    stall_us = number_after_words(text_after(read_file_text(b, "/proc/pressure/memory"), "total="), 0);
     printf("host %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
-           (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000, ticks_us(ticks), stall_us,
-           word_at(behind(text_of(b, "/proc/meminfo"), "\nMemAvailable:"), 0));
+           (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000, ticks_to_us(ticks), stall_us,
+           number_after_words(text_after(read_file_text(b, "/proc/meminfo"), "\nMemAvailable:"), 0));
 }
 
 static int run_load(struct action *a)
@@ -188,7 +191,7 @@ static int run_load(struct action *a)
     AUTO_FREE struct qemu *list = NULL;
     uint64_t *vhost_ticks;
     int n = qemu_scan(&list);
-    const char *devices = text_of(&net, "/proc/net/dev");
+    const char *devices = read_file_text(&net, "/proc/net/dev");
 
     (void)a;
     if (n < 0) {

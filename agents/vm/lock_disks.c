@@ -24,7 +24,7 @@ static int lock_disks(enum disk_use use)
 
 /* Breaks the Ceph locks of a powered-off host. A failure does not prevent the start, because Ceph releases
  * such locks later. */
-static void shut_out(void)
+static void break_stale_ceph_locks(void)
 {
     struct err e = ERR_INIT;
 
@@ -40,10 +40,10 @@ int vm_lock_disks(void)
 {
     int rc;
 
-    disk_keeper_end(vm.uuid); /* left from the VM's previous run here */
+    disk_keeper_stop(vm.uuid); /* left from the VM's previous run here */
     rc = lock_disks(DISK_STARTS);
     if (rc == OCF_SUCCESS && *ocf_get("nodes_off") != '\0') {
-        shut_out();
+        break_stale_ceph_locks();
     }
     return rc;
 }
@@ -54,7 +54,7 @@ void vm_keep_disks(void)
 }
 
 /* An unreadable definition is not an error here, because libvirt reports such problems itself. */
-static int lock_any(struct action *a)
+static int run_lock_disks(struct action *a)
 {
     if (vm_definition(&vm.domain, &a->error) != RC_OK) {
         ocf_say("note: %s", a->error.msg);
@@ -71,5 +71,5 @@ const struct action_row action_lock_disks = {
     .description = "locks the VM's block devices until its QEMU process exits. Fails if another host is "
                    "using one of them. Called by the libvirt hook before each start.",
     .hangs = "the VM's storage",
-    .run = lock_any,
+    .run = run_lock_disks,
 };

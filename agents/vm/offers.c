@@ -20,7 +20,7 @@ struct key {
     const char *name, *suffix;
 };
 
-static void put(const char *value, void *ctx)
+static void append_feature(const char *value, void *ctx)
 {
     const struct key *k = ctx;
     char word[OFFER_SIZE];
@@ -80,7 +80,7 @@ static unsigned long long read_pages(const char *pool, const char *file)
 }
 
 /* Lists the size of each huge page pool, including pages that the kernel may allocate on demand. */
-static void put_hugepages(const char *root, struct buf *out)
+static void append_hugepages(const char *root, struct buf *out)
 {
     char pattern[PATH_MAX], value[64];
     glob_t pools;
@@ -98,7 +98,7 @@ static void put_hugepages(const char *root, struct buf *out)
             (now > surplus ? now - surplus : 0) + read_pages(pool, "nr_overcommit_hugepages");
 
         (void)snprintf(value, sizeof value, "%lu/%llu", strtoul(strrchr(pool, '-') + 1, NULL, 10), pages);
-        put(value, &(struct key){out, "hugepages", NULL});
+        append_feature(value, &(struct key){out, "hugepages", NULL});
     }
     globfree(&pools);
 }
@@ -108,27 +108,30 @@ void offers_collect(const char *capabilities, const char *root, struct buf *out)
     static const char *const links[] = {EMULATOR_LINKS};
     char line[OFFER_SIZE], path[PATH_MAX];
 
-    cpu_find(capabilities, "/capabilities/host/cpu/arch", put, &(struct key){out, "arch", NULL});
-    cpu_find(capabilities, GUEST "[domain/@type='kvm']/@name", put, &(struct key){out, "guest", "/kvm"});
-    cpu_find(capabilities, GUEST "[domain/@type='qemu']/@name", put, &(struct key){out, "guest", "/qemu"});
-    cpu_find(capabilities, GUEST PACKAGED "[@name=/capabilities/host/cpu/arch]/machine", put,
+    cpu_find(capabilities, "/capabilities/host/cpu/arch", append_feature, &(struct key){out, "arch", NULL});
+    cpu_find(capabilities, GUEST "[domain/@type='kvm']/@name", append_feature,
+             &(struct key){out, "guest", "/kvm"});
+    cpu_find(capabilities, GUEST "[domain/@type='qemu']/@name", append_feature,
+             &(struct key){out, "guest", "/qemu"});
+    cpu_find(capabilities, GUEST PACKAGED "[@name=/capabilities/host/cpu/arch]/machine", append_feature,
              &(struct key){out, "machine", NULL});
-    cpu_find(capabilities, "/capabilities/host/cpu/maxphysaddr/@bits", put,
+    cpu_find(capabilities, "/capabilities/host/cpu/maxphysaddr/@bits", append_feature,
              &(struct key){out, "phys-bits", NULL});
-    cpu_find(capabilities, "/capabilities/host/cpu/counter[@name='tsc'][@scaling='no']/@frequency", put,
-             &(struct key){out, "fixed-tsc", NULL});
+    cpu_find(capabilities, "/capabilities/host/cpu/counter[@name='tsc'][@scaling='no']/@frequency",
+             append_feature, &(struct key){out, "fixed-tsc", NULL});
     for (size_t i = 0; i < sizeof links / sizeof *links; i++) {
         (void)snprintf(path, sizeof path, "%s%s", root, links[i]);
         if (access(path, X_OK) == 0) {
-            put(links[i], &(struct key){out, "emulator", NULL});
+            append_feature(links[i], &(struct key){out, "emulator", NULL});
         }
     }
-    put(read_line(root, "sys/devices/system/cpu/online", line), &(struct key){out, "cpus", NULL});
+    append_feature(read_line(root, "sys/devices/system/cpu/online", line), &(struct key){out, "cpus", NULL});
     if (strstr(read_line(root, "sys/fs/cgroup/cgroup.controllers", line), "cpuset") != NULL) {
-        put(read_line(root, "sys/devices/system/cpu/possible", line), &(struct key){out, "cpuset", NULL});
+        append_feature(read_line(root, "sys/devices/system/cpu/possible", line),
+                       &(struct key){out, "cpuset", NULL});
     }
-    put(read_line(root, "sys/devices/system/node/online", line), &(struct key){out, "numa", NULL});
+    append_feature(read_line(root, "sys/devices/system/node/online", line), &(struct key){out, "numa", NULL});
     if (!has_foreign_hook(root)) { /* hooks often allocate huge pages just before a start */
-        put_hugepages(root, out);
+        append_hugepages(root, out);
     }
 }

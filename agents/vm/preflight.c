@@ -163,13 +163,13 @@ static int virtual_networks_look(const struct domain_needs *needs, char why[512]
  * Before a start and a live move it must still be so.
  */
 
-static int look(const struct domain_needs *needs, int running, struct places *out, struct err *e)
+static int look(const struct domain_needs *needs, int running, struct host_dependencies *out, struct err *e)
 {
     char sums[PATH_MAX], why[512] = "";
     int rc;
 
     (void)snprintf(sums, sizeof sums, "%s/%s.sums", ocf_get("lock_dir"), vm.uuid);
-    rc = places_look(needs, ocf_get("volume_dir"), sums, running, out, e);
+    rc = host_dependencies_check(needs, ocf_get("volume_dir"), sums, running, out, e);
     rc = rc == RC_OK && out->lacks[0] == '\0' ? secrets_look(&vm.domain, why, e) : rc;
     rc = rc == RC_OK && out->lacks[0] == '\0' && why[0] == '\0' ? virtual_networks_look(needs, why, e) : rc;
     if (why[0] != '\0') {
@@ -182,7 +182,7 @@ static int look(const struct domain_needs *needs, int running, struct places *ou
 static int say_needs(struct action *a, int pid)
 {
     CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
-    struct places p = {.looked = 0};
+    struct host_dependencies p = {.looked = 0};
     int rc = domain_needs(&vm.domain, &needs);
 
     rc = rc != RC_OK ? err_set(&a->error, rc, "out of memory")
@@ -262,7 +262,7 @@ static int report_needs_of_many(struct action *a)
 
 /* What it takes from this host is what the cluster knows of: `files` is the sum of the last look that counts.
  */
-static int still_so(const struct places *p)
+static int still_so(const struct host_dependencies *p)
 {
     if (p->lacks[0] != '\0') {
         return ocf_fail(OCF_ERR_INSTALLED, "VM '%s' cannot run on this host: %s", vm.name, p->lacks);
@@ -280,7 +280,7 @@ static int check_needs(void)
 {
     struct err e = ERR_INIT;
     CLEANUP(domain_needs_fini) struct domain_needs needs = {.n = 0};
-    struct places p = {.looked = 0};
+    struct host_dependencies p = {.looked = 0};
     int rc;
 
     if (*ocf_get("files") == '\0') {
@@ -304,7 +304,7 @@ int vm_check_needs(void)
 
 /* The other host opens the disk by its name: that has to lead to the file that QEMU has open here, and to the
  * same one there. */
-static int check_open(const struct shared *mounts, int pid, const struct domain_disk *k)
+static int check_open(const struct mount_table *mounts, int pid, const struct domain_disk *k)
 {
     char real[PATH_MAX];
     struct stat st;
@@ -320,7 +320,7 @@ static int check_open(const struct shared *mounts, int pid, const struct domain_
                         vm.name, k->source);
     }
     return S_ISBLK(st.st_mode) ||
-                   shared_has(mounts, real, NULL) /* which disk it is there the cluster knows */
+                   mount_table_on_volume(mounts, real, NULL) /* which disk it is there the cluster knows */
                ? OCF_SUCCESS
                : ocf_fail(OCF_ERR_GENERIC,
                           "cannot live-migrate VM '%s': disk '%s' exists only on this host; move it to a "
@@ -330,13 +330,13 @@ static int check_open(const struct shared *mounts, int pid, const struct domain_
 
 int vm_check_moves(const struct domain *live)
 {
-    CLEANUP(shared_fini) struct shared mounts = {.n = 0};
+    CLEANUP(mount_table_fini) struct mount_table mounts = {.n = 0};
     int pid = qemu_find(vm.uuid), rc = OCF_SUCCESS;
 
     if (*ocf_get("files") == '\0' || pid <= 0) {
         return OCF_SUCCESS;
     }
-    if (shared_init(&mounts, 0, ocf_get("volume_dir")) != RC_OK) {
+    if (mount_table_init(&mounts, 0, ocf_get("volume_dir")) != RC_OK) {
         rc = ocf_fail(OCF_ERR_GENERIC, "VM '%s': cannot read the mount table of this host", vm.name);
     }
     for (size_t i = 0; i < live->n_disks && rc == OCF_SUCCESS; i++) {

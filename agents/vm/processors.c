@@ -140,7 +140,7 @@ static void print_machine(const struct host *host, const char *uuid, const struc
     const char *offers = host->offers.failed ? "" : (const char *)host->offers.data;
     char type[OFFER_SIZE];
 
-    machine_of(live->tree, type);
+    machine_type_of(live->tree, type);
     printf("machine: %s %s\n", uuid,
            type[0] != '\0' && offers_list_machines_of(offers, live) ? type : MACHINE_UNCHECKED);
 }

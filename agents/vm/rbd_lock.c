@@ -19,7 +19,7 @@
 #define AUTO      "auto " /* prefix of QEMU's automatic locks; others are left alone */
 
 /* Gets the Ceph user from the disk's <auth username='…'>. The default is "admin", as in Ceph's tools. */
-static void name_user(const struct domain_disk *k, char out[128])
+static void get_ceph_user(const struct domain_disk *k, char out[128])
 {
     (void)snprintf(out, 128, "admin");
     for (xmlNode *n = k->source_node != NULL ? k->source_node->children : NULL; n != NULL; n = n->next) {
@@ -33,7 +33,7 @@ static void name_user(const struct domain_disk *k, char out[128])
 }
 
 /* Returns true if this host has the user's keyring. Ceph's tools cannot use libvirt's secret. */
-static bool has_key(const char *user)
+static bool has_keyring(const char *user)
 {
     char path[256];
 
@@ -41,7 +41,7 @@ static bool has_key(const char *user)
     return access(path, R_OK) == 0;
 }
 
-static int block_with(const char *command, const char *user, const char *client, struct err *e)
+static int run_blocklist_command(const char *command, const char *user, const char *client, struct err *e)
 {
     const char *const args[] = {"timeout", "-k1",   ANSWER_S, "ceph", "--id",    user,
                                 "osd",     command, "add",    client, BLOCKED_S, NULL};
@@ -51,18 +51,18 @@ static int block_with(const char *command, const char *user, const char *client,
 
 /* Adds the client to the blocklist. Before Ceph 16 the command is "blacklist"; `ceph` reports an unknown
  * command as EINVAL. */
-static int block(const char *user, const char *client, struct err *e)
+static int blocklist_client(const char *user, const char *client, struct err *e)
 {
     struct err first = ERR_INIT;
-    int rc = block_with("blocklist", user, client, &first);
+    int rc = run_blocklist_command("blocklist", user, client, &first);
 
     if (rc == RC_FAILED && strstr(first.msg, "EINVAL") != NULL) {
-        return block_with("blacklist", user, client, e);
+        return run_blocklist_command("blacklist", user, client, e);
     }
     return rc == RC_OK ? rc : err_set(e, rc, "%s", first.msg);
 }
 
-static const char *text_of(json_object *lock, const char *key)
+static const char *json_string_or_empty(json_object *lock, const char *key)
 {
     json_object *o = NULL;
 
@@ -75,7 +75,7 @@ static const char *text_of(json_object *lock, const char *key)
 /* Appends the lock's client if the lock is automatic. Returns false if the lock has no ID or address. */
 static bool add_holder(const char *id, json_object *lock, struct buf *clients)
 {
-    const char *client = text_of(lock, "address");
+    const char *client = json_string_or_empty(lock, "address");
 
     if (*id == '\0' || *client == '\0') {
         return false;
@@ -95,7 +95,7 @@ bool rbd_lock_holders(const char *text, struct buf *clients)
         for (size_t i = 0; i < json_object_array_length(list); i++) {
             json_object *lock = json_object_array_get_idx(list, i);
 
-            good = good && add_holder(text_of(lock, "id"), lock, clients);
+            good = good && add_holder(json_string_or_empty(lock, "id"), lock, clients);
         }
     } else if (json_object_is_type(list, json_type_object)) {
         JSON_EACH(list, it)
@@ -116,19 +116,19 @@ static int break_lock(const struct domain_disk *k, const char *user, struct err 
                                 "lock",    "ls",  image,    "--format", "json", NULL};
     CLEANUP(buf_fini) struct buf out = BUF_INIT;
     CLEANUP(buf_fini) struct buf clients = BUF_INIT;
-    int rc = program_read(args, &out, e);
+    int rc = program_capture_output(args, &out, e);
 
     buf_u8(&out, 0);
     if (rc == RC_OK && (out.failed || !rbd_lock_holders((const char *)out.data, &clients))) {
         rc = err_set(e, RC_BAD_INPUT, "cannot parse the output of 'rbd lock ls %s --format json'", image);
     }
     for (size_t at = 0; rc == RC_OK && at < clients.len; at += strlen((const char *)clients.data + at) + 1) {
-        rc = block(user, (const char *)clients.data + at, e);
+        rc = blocklist_client(user, (const char *)clients.data + at, e);
     }
     return rc;
 }
 
-static void say_remedy(const char *user, int rc, struct err *e)
+static void add_ceph_hint(const char *user, int rc, struct err *e)
 {
     static const char failed[] = "' failed: "; /* strip the prefix, which names `timeout` */
     const char *said = strstr(e->msg, failed);
@@ -155,10 +155,10 @@ int rbd_locks_break(const struct domain *d, struct err *e)
         char user[128];
 
         if (k->writable && !k->shareable && strncmp(k->source, RBD, strlen(RBD)) == 0) {
-            name_user(k, user);
-            rc = break_lock(k, has_key(user) ? user : "admin", e);
+            get_ceph_user(k, user);
+            rc = break_lock(k, has_keyring(user) ? user : "admin", e);
             if (rc != RC_OK && rc != RC_BAD_INPUT) {
-                say_remedy(user, rc, e);
+                add_ceph_hint(user, rc, e);
             }
         }
     }

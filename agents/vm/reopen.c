@@ -41,7 +41,7 @@ static bool is_image(const xmlNode *n)
 
 /* Checks that the image is the file that the VM had open on the source (D10), and lets QEMU's user open
  * it. */
-static int take_file(const xmlNode *image, pid_t qemu, struct err *e)
+static int check_and_chown_image(const xmlNode *image, pid_t qemu, struct err *e)
 {
     const char *path = placeholder_attribute(image, "path"), *volume = placeholder_attribute(image, "volume");
     bool writable = *placeholder_attribute(image, "writable") != '\0';
@@ -121,7 +121,7 @@ static int check_inactive(pid_t qemu, const struct stat *image, struct err *e)
 
 /* Checks that QEMU has every real image open, and no placeholder. QEMU reports no error when it keeps a
  * placeholder open, and the guest would read zeros. */
-static int verify(xmlNode *list, pid_t qemu, struct err *e)
+static int verify_images_reopened(xmlNode *list, pid_t qemu, struct err *e)
 {
     for (xmlNode *n = list->children; n != NULL; n = n->next) {
         struct stat st;
@@ -161,7 +161,7 @@ static bool is_listed(xmlNode *list, struct json_object *node)
  * opened with, and they differ between libvirt versions. The list is complete, because a QEMU that has
  * never run has no hot-plugged disks.
  */
-static int read_nodes(pid_t qemu, struct json_object *nodes, struct err *e)
+static int read_blockdev_options(pid_t qemu, struct json_object *nodes, struct err *e)
 {
     AUTO_FCLOSE FILE *f = NULL;
     AUTO_FREE char *argument = NULL;
@@ -191,7 +191,7 @@ static int read_nodes(pid_t qemu, struct json_object *nodes, struct err *e)
  * activation may have stopped halfway, so each node is deactivated, parents first: they come last on the
  * command line.
  */
-static int deactivate(const struct qmp *q, struct json_object *nodes, struct err *e)
+static int deactivate_block_nodes(const struct qmp *q, struct json_object *nodes, struct err *e)
 {
     int rc = RC_OK;
 
@@ -203,9 +203,9 @@ static int deactivate(const struct qmp *q, struct json_object *nodes, struct err
     return rc == RC_USAGE ? RC_OK : rc; /* older QEMU versions do not activate the images */
 }
 
-/* Fails if the guest has made any disk request since it arrived. After deactivate(), the locks no longer
- * reveal a manual resume. */
-static int check_unused(virDomainPtr dom, struct err *e)
+/* Fails if the guest has made any disk request since it arrived. After deactivate_block_nodes(), the locks no
+ * longer reveal a manual resume. */
+static int check_no_guest_io(virDomainPtr dom, struct err *e)
 {
     virDomainBlockStatsStruct all;
 
@@ -255,14 +255,14 @@ static int reopen_listed(virDomainPtr dom, xmlNode *list, struct err *e)
 
     qmp_of_domain(&q, dom);
     for (xmlNode *n = list->children; n != NULL && rc == RC_OK; n = n->next) {
-        rc = is_image(n) ? take_file(n, qemu, e) : RC_OK;
+        rc = is_image(n) ? check_and_chown_image(n, qemu, e) : RC_OK;
     }
-    rc = rc == RC_OK ? read_nodes(qemu, nodes, e) : rc;
-    rc = rc == RC_OK ? deactivate(&q, nodes, e) : rc;
-    rc = rc == RC_OK ? check_unused(dom, e) : rc;
+    rc = rc == RC_OK ? read_blockdev_options(qemu, nodes, e) : rc;
+    rc = rc == RC_OK ? deactivate_block_nodes(&q, nodes, e) : rc;
+    rc = rc == RC_OK ? check_no_guest_io(dom, e) : rc;
     rc = rc == RC_OK ? reopen_toggled(&q, list, nodes, e) : rc;
     rc = rc == RC_OK ? reopen_toggled(&q, list, nodes, e) : rc; /* restores the VM's own cache mode (C4) */
-    return rc == RC_OK ? verify(list, qemu, e) : rc;
+    return rc == RC_OK ? verify_images_reopened(list, qemu, e) : rc;
 }
 
 int reopen_images(virDomainPtr dom, struct err *e)

@@ -15,7 +15,7 @@
 #include "common/rc.h"
 #include "domain/firmware.h"
 #include "vm/definition.h"
-#include "vm/kept.h"
+#include "vm/snapshot_list.h"
 #include "vm/vm.h"
 
 #define TAKE_MS 5000 /* wait for the lock; a synchronisation takes less */
@@ -24,7 +24,7 @@
 /* ---- reading libvirt's metadata ---- */
 
 /* Returns the number of snapshots and checkpoints in libvirt, or -1 on error. */
-static int count(virDomainPtr dom)
+static int count_in_libvirt(virDomainPtr dom)
 {
     int snapshots = virDomainListAllSnapshots(dom, NULL, 0);
     int checkpoints = snapshots < 0 ? -1 : virDomainListAllCheckpoints(dom, NULL, 0);
@@ -34,15 +34,16 @@ static int count(virDomainPtr dom)
 
 /* Sets the error for a failed listing. Returns RC_BUSY if the domain is busy, because libvirt may not know
  * the name of a snapshot that is still being created. */
-static int no_answer(virDomainPtr dom, struct err *e)
+static int fail_listing(virDomainPtr dom, struct err *e)
 {
     (void)err_set(e, RC_FAILED, "cannot list the VM's snapshots in libvirt: %s", virt_why());
     return virt_is_held(dom) ? RC_BUSY : RC_FAILED;
 }
 
-static int add(struct kept *k, enum kept_kind kind, const char *name, char *xml, bool current, struct err *e)
+static int add_item(struct snapshot_list *k, enum snapshot_kind kind, const char *name, char *xml,
+                    bool current, struct err *e)
 {
-    struct kept_item *item = kept_add(k, kind, name, xml);
+    struct snapshot_list_item *item = snapshot_list_add(k, kind, name, xml);
     int rc = item ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 
     if (item) {
@@ -52,68 +53,68 @@ static int add(struct kept *k, enum kept_kind kind, const char *name, char *xml,
     return rc;
 }
 
-static int read_snapshots(virDomainPtr dom, struct kept *k, struct err *e)
+static int read_snapshots(virDomainPtr dom, struct snapshot_list *k, struct err *e)
 {
     AUTO_FREE virDomainSnapshotPtr *list = NULL;
     int n = virDomainListAllSnapshots(dom, &list, VIR_DOMAIN_SNAPSHOT_LIST_TOPOLOGICAL);
-    int rc = n < 0 ? no_answer(dom, e) : RC_OK;
+    int rc = n < 0 ? fail_listing(dom, e) : RC_OK;
 
     for (int i = 0; i < n; i++) {
         char *xml = rc == RC_OK ? virDomainSnapshotGetXMLDesc(list[i], VIR_DOMAIN_SNAPSHOT_XML_SECURE) : NULL;
 
         if (xml) {
-            rc = add(k, KEPT_SNAPSHOT, virDomainSnapshotGetName(list[i]), xml,
-                     virDomainSnapshotIsCurrent(list[i], 0) == 1, e);
+            rc = add_item(k, KIND_SNAPSHOT, virDomainSnapshotGetName(list[i]), xml,
+                          virDomainSnapshotIsCurrent(list[i], 0) == 1, e);
         } else if (rc == RC_OK) {
-            rc = no_answer(dom, e);
+            rc = fail_listing(dom, e);
         }
         (void)virDomainSnapshotFree(list[i]);
     }
     return rc;
 }
 
-static int read_checkpoints(virDomainPtr dom, struct kept *k, struct err *e)
+static int read_checkpoints(virDomainPtr dom, struct snapshot_list *k, struct err *e)
 {
     AUTO_FREE virDomainCheckpointPtr *list = NULL;
     int n = virDomainListAllCheckpoints(dom, &list, VIR_DOMAIN_CHECKPOINT_LIST_TOPOLOGICAL);
-    int rc = n < 0 ? no_answer(dom, e) : RC_OK;
+    int rc = n < 0 ? fail_listing(dom, e) : RC_OK;
 
     for (int i = 0; i < n; i++) {
         char *xml =
             rc == RC_OK ? virDomainCheckpointGetXMLDesc(list[i], VIR_DOMAIN_CHECKPOINT_XML_SECURE) : NULL;
 
         if (xml) {
-            rc = add(k, KEPT_CHECKPOINT, virDomainCheckpointGetName(list[i]), xml, false, e);
+            rc = add_item(k, KIND_CHECKPOINT, virDomainCheckpointGetName(list[i]), xml, false, e);
         } else if (rc == RC_OK) {
-            rc = no_answer(dom, e);
+            rc = fail_listing(dom, e);
         }
         (void)virDomainCheckpointFree(list[i]);
     }
     return rc;
 }
 
-static int read_libvirt(virDomainPtr dom, struct kept *k, struct err *e)
+static int read_libvirt(virDomainPtr dom, struct snapshot_list *k, struct err *e)
 {
     int rc;
 
-    kept_init(k);
+    snapshot_list_init(k);
     rc = read_snapshots(dom, k, e);
     rc = rc == RC_OK ? read_checkpoints(dom, k, e) : rc;
     if (rc != RC_OK) {
-        kept_fini(k);
+        snapshot_list_fini(k);
     }
     return rc;
 }
 
 /* ---- the metadata file and libvirt's metadata of one VM ---- */
 
-struct sides {
+struct snapshot_sync {
     virDomainPtr dom;
     char path[PATH_MAX]; /* the metadata file */
     char life[64];       /* identifies the current QEMU process */
     int lock;            /* held during the synchronisation */
     struct buf text;     /* the file's current contents */
-    struct kept file, libvirt;
+    struct snapshot_list file, libvirt;
 };
 
 static void lock_name(char out[QEMU_UUID_SIZE + 16])
@@ -122,7 +123,7 @@ static void lock_name(char out[QEMU_UUID_SIZE + 16])
 }
 
 /* Returns true if the file's metadata was already loaded into libvirt for the current QEMU process. */
-static bool is_given_back(const struct sides *s)
+static bool is_loaded_into_libvirt(const struct snapshot_sync *s)
 {
     char name[QEMU_UUID_SIZE + 16], note[128];
     time_t when;
@@ -131,7 +132,7 @@ static bool is_given_back(const struct sides *s)
     return lock_last(ocf_get("lock_dir"), name, note, sizeof note, &when) && strstr(note, s->life) != NULL;
 }
 
-static int take_lock(struct sides *s, long ms, struct err *e)
+static int take_lock(struct snapshot_sync *s, long ms, struct err *e)
 {
     char name[QEMU_UUID_SIZE + 16];
 
@@ -140,23 +141,23 @@ static int take_lock(struct sides *s, long ms, struct err *e)
     return s->lock < 0 ? s->lock : RC_OK;
 }
 
-static bool give_snapshot(const struct sides *s, const struct kept_item *item);
+static bool redefine_snapshot(const struct snapshot_sync *s, const struct snapshot_list_item *item);
 
 /* Redefines libvirt's snapshots with the new disk paths. Otherwise a revert would start QEMU with the old
  * paths. */
-static int redefine_moved(const struct sides *s, const struct domain *d, struct err *e)
+static int redefine_moved(const struct snapshot_sync *s, const struct domain *d, struct err *e)
 {
-    CLEANUP(kept_fini) struct kept moved = {.n = 0};
+    CLEANUP(snapshot_list_fini) struct snapshot_list moved = {.n = 0};
     int rc = snapshots_read(s->path, d, &moved, e);
 
     for (size_t i = 0; rc == RC_OK && i < moved.n; i++) {
-        const struct kept_item *item = &moved.item[i];
+        const struct snapshot_list_item *item = &moved.item[i];
         virDomainSnapshotPtr known =
-            item->kind == KEPT_SNAPSHOT ? virDomainSnapshotLookupByName(s->dom, item->name, 0) : NULL;
+            item->kind == KIND_SNAPSHOT ? virDomainSnapshotLookupByName(s->dom, item->name, 0) : NULL;
 
         if (known != NULL) {
             (void)virDomainSnapshotFree(known);
-            rc = give_snapshot(s, item)
+            rc = redefine_snapshot(s, item)
                      ? RC_OK
                      : err_set(e, RC_FAILED, "cannot update the disk paths of snapshot '%s': %s", item->name,
                                virt_why());
@@ -166,27 +167,27 @@ static int redefine_moved(const struct sides *s, const struct domain *d, struct 
 }
 
 /* Switches the metadata to the new paths after the VM's files have been copied. */
-static int take_moved(struct sides *s, const struct domain *d, struct err *e)
+static int switch_to_moved_metadata(struct snapshot_sync *s, const struct domain *d, struct err *e)
 {
     int rc = take_lock(s, TAKE_MS, e);
 
     if (rc == RC_OK) {
-        rc = is_given_back(s) ? redefine_moved(s, d, e) : RC_OK;
-        rc = rc == RC_OK ? snapshots_take_moved(s->path, d, e) : rc;
+        rc = is_loaded_into_libvirt(s) ? redefine_moved(s, d, e) : RC_OK;
+        rc = rc == RC_OK ? snapshots_commit_moved(s->path, d, e) : rc;
         (void)close(s->lock);
     }
     s->lock = -1;
     return rc;
 }
 
-static int find_file(struct sides *s, struct err *e)
+static int find_metadata_file(struct snapshot_sync *s, struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.n_disks = 0};
     const struct domain *def = vm.domain.n_disks ? &vm.domain : &d;
     int rc = def == &d ? vm_definition(&d, e) : RC_OK;
     char folder[FIRMWARE_PATH_SIZE];
 
-    if (rc == RC_OK && !firmware_new_folder(def, def->name, def->uuid, ocf_get("volume_dir"), folder)) {
+    if (rc == RC_OK && !firmware_choose_dir(def, def->name, def->uuid, ocf_get("volume_dir"), folder)) {
         rc = err_set(
             e, RC_NOT_FOUND,
             "cannot store the snapshot metadata, because none of the VM's disks is on a cluster volume");
@@ -195,12 +196,12 @@ static int find_file(struct sides *s, struct err *e)
         (void)snprintf(s->path, sizeof s->path, "%s/snapshots", folder);
     }
     if (rc == RC_OK && snapshots_have_moved(s->path, def)) {
-        rc = take_moved(s, def, e);
+        rc = switch_to_moved_metadata(s, def, e);
     }
     return rc;
 }
 
-static int begin(struct sides *s, virDomainPtr dom, struct err *e)
+static int sync_init(struct snapshot_sync *s, virDomainPtr dom, struct err *e)
 {
     int rc;
 
@@ -208,36 +209,37 @@ static int begin(struct sides *s, virDomainPtr dom, struct err *e)
     s->dom = dom;
     s->lock = -1;
     (void)snprintf(s->life, sizeof s->life, "domain %u, QEMU %d;", virDomainGetID(dom), qemu_find(vm.uuid));
-    rc = find_file(s, e);
-    return rc == RC_NOT_FOUND && count(dom) == 0 ? RC_OK : rc; /* no snapshots, so no file is needed */
+    rc = find_metadata_file(s, e);
+    return rc == RC_NOT_FOUND && count_in_libvirt(dom) == 0 ? RC_OK
+                                                            : rc; /* no snapshots, so no file is needed */
 }
 
-static void end(struct sides *s)
+static void sync_fini(struct snapshot_sync *s)
 {
     if (s->lock >= 0) {
         (void)close(s->lock);
     }
     buf_fini(&s->text);
-    kept_fini(&s->file);
-    kept_fini(&s->libvirt);
+    snapshot_list_fini(&s->file);
+    snapshot_list_fini(&s->libvirt);
 }
 
 /* Returns true if there is no metadata file and libvirt has no snapshots or checkpoints, as for most VMs. */
-static bool is_nothing(const struct sides *s)
+static bool has_no_metadata(const struct snapshot_sync *s)
 {
-    return access(s->path, F_OK) < 0 && errno == ENOENT && count(s->dom) == 0;
+    return access(s->path, F_OK) < 0 && errno == ENOENT && count_in_libvirt(s->dom) == 0;
 }
 
 /* Reads the metadata file. A damaged file is renamed, and libvirt's current metadata is used instead. */
-static int read_file(struct sides *s, struct err *e)
+static int read_file(struct snapshot_sync *s, struct err *e)
 {
     char aside[PATH_MAX + 8];
-    int rc = files_read(s->path, KEPT_FILE_MAX, &s->text, e);
+    int rc = files_read(s->path, SNAPSHOT_FILE_MAX, &s->text, e);
 
     if (rc != RC_OK) {
         return rc == RC_NOT_FOUND ? RC_OK : rc;
     }
-    rc = kept_parse(s->text.data, s->text.len, &s->file, e);
+    rc = snapshot_list_parse(s->text.data, s->text.len, &s->file, e);
     if (rc == RC_CORRUPT) {
         (void)snprintf(aside, sizeof aside, "%s.damaged", s->path);
         ocf_say("event: cannot read the snapshot metadata in '%s' (%s); the file was renamed to '%s'",
@@ -250,17 +252,17 @@ static int read_file(struct sides *s, struct err *e)
 
 /* Writes libvirt's metadata to the file, plus the items that libvirt has rejected. Deletes the file if
  * that list is empty. */
-static int write_file(struct sides *s, struct err *e)
+static int write_file(struct snapshot_sync *s, struct err *e)
 {
     char folder[PATH_MAX];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int rc = RC_OK;
 
     for (size_t i = 0; i < s->file.n && rc == RC_OK; i++) {
-        const struct kept_item *old = &s->file.item[i];
+        const struct snapshot_list_item *old = &s->file.item[i];
 
-        if (old->refused && !kept_find(&s->libvirt, old->kind, old->name)) {
-            struct kept_item *item = kept_add(&s->libvirt, old->kind, old->name, old->xml);
+        if (old->refused && !snapshot_list_find(&s->libvirt, old->kind, old->name)) {
+            struct snapshot_list_item *item = snapshot_list_add(&s->libvirt, old->kind, old->name, old->xml);
 
             rc = item ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
             if (item) {
@@ -269,7 +271,7 @@ static int write_file(struct sides *s, struct err *e)
             }
         }
     }
-    kept_format(&s->libvirt, &b);
+    snapshot_list_format(&s->libvirt, &b);
     rc = rc == RC_OK && b.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
     if (rc == RC_OK && s->libvirt.n == 0) {
         rc = unlink(s->path) < 0 && errno != ENOENT ? err_set(e, RC_IO, "'%s': %s", s->path, strerror(errno))
@@ -284,7 +286,7 @@ static int write_file(struct sides *s, struct err *e)
 
 /* ---- loading the metadata into libvirt ---- */
 
-static bool give_snapshot(const struct sides *s, const struct kept_item *item)
+static bool redefine_snapshot(const struct snapshot_sync *s, const struct snapshot_list_item *item)
 {
     bool current = item->current && virDomainHasCurrentSnapshot(s->dom, 0) == 0;
     virDomainSnapshotPtr snapshot = virDomainSnapshotCreateXML(
@@ -297,7 +299,7 @@ static bool give_snapshot(const struct sides *s, const struct kept_item *item)
     return snapshot != NULL;
 }
 
-static bool give_checkpoint(const struct sides *s, const struct kept_item *item)
+static bool redefine_checkpoint(const struct snapshot_sync *s, const struct snapshot_list_item *item)
 {
     virDomainCheckpointPtr checkpoint = virDomainCheckpointCreateXML(
         s->dom, item->xml,
@@ -311,7 +313,7 @@ static bool give_checkpoint(const struct sides *s, const struct kept_item *item)
 
 /* Deletes the leftover bitmaps of a dropped checkpoint. They would block a new checkpoint with that name,
  * and every revert. */
-static void clear_checkpoint(const struct sides *s, const struct kept_item *item)
+static void clear_checkpoint(const struct snapshot_sync *s, const struct snapshot_list_item *item)
 {
     virDomainCheckpointPtr checkpoint =
         virDomainCheckpointCreateXML(s->dom, item->xml, VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE);
@@ -331,21 +333,21 @@ static void clear_checkpoint(const struct sides *s, const struct kept_item *item
  * the next backup must be full. A rejected snapshot still has its data, so its metadata is kept for a
  * later attempt.
  */
-static void give(struct sides *s)
+static void load_into_libvirt(struct snapshot_sync *s)
 {
     for (size_t i = 0; i < s->file.n; i++) {
-        struct kept_item *item = &s->file.item[i];
+        struct snapshot_list_item *item = &s->file.item[i];
 
         item->refused = false;
-        if (kept_find(&s->libvirt, item->kind, item->name)) {
+        if (snapshot_list_find(&s->libvirt, item->kind, item->name)) {
             continue;
         }
-        if (item->kind == KEPT_SNAPSHOT && !give_snapshot(s, item)) {
+        if (item->kind == KIND_SNAPSHOT && !redefine_snapshot(s, item)) {
             item->refused = true;
             ocf_say("event: cannot redefine snapshot '%.80s' in libvirt: %.200s; its data remains in the "
                     "disk images, and clusterd retries when the VM next starts",
                     item->name, virt_why());
-        } else if (item->kind == KEPT_CHECKPOINT && !give_checkpoint(s, item)) {
+        } else if (item->kind == KIND_CHECKPOINT && !redefine_checkpoint(s, item)) {
             ocf_say("event: checkpoint '%.80s' was dropped, so the next backup must be a full backup: %.200s",
                     item->name, virt_why());
             clear_checkpoint(s, item);
@@ -355,15 +357,15 @@ static void give(struct sides *s)
 
 /* Loads the file into libvirt once per QEMU process, and then saves libvirt's metadata to the file. The
  * caller holds the lock. */
-static int agree(struct sides *s, struct err *e)
+static int sync_file_and_libvirt(struct snapshot_sync *s, struct err *e)
 {
-    bool known = is_given_back(s);
+    bool known = is_loaded_into_libvirt(s);
     int rc = read_file(s, e);
 
     rc = rc == RC_OK ? read_libvirt(s->dom, &s->libvirt, e) : rc;
     if (rc == RC_OK && !known && s->file.n > 0) {
-        give(s);
-        kept_fini(&s->libvirt);
+        load_into_libvirt(s);
+        snapshot_list_fini(&s->libvirt);
         rc = read_libvirt(s->dom, &s->libvirt, e);
     }
     rc = rc == RC_OK ? write_file(s, e) : rc;
@@ -373,23 +375,23 @@ static int agree(struct sides *s, struct err *e)
     return rc;
 }
 
-int snapshots_follow(virDomainPtr dom, struct err *e)
+int snapshots_sync(virDomainPtr dom, struct err *e)
 {
-    CLEANUP(end) struct sides s = {.lock = -1};
-    int rc = begin(&s, dom, e);
+    CLEANUP(sync_fini) struct snapshot_sync s = {.lock = -1};
+    int rc = sync_init(&s, dom, e);
 
-    if (rc == RC_OK && !is_nothing(&s)) {
+    if (rc == RC_OK && !has_no_metadata(&s)) {
         rc = take_lock(&s, 0, e);
-        rc = rc == RC_OK ? agree(&s, e) : rc;
+        rc = rc == RC_OK ? sync_file_and_libvirt(&s, e) : rc;
     }
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
-void snapshots_tell(virDomainPtr dom)
+void snapshots_sync_and_report(virDomainPtr dom)
 {
     struct err e = ERR_INIT;
 
-    int rc = snapshots_follow(dom, &e);
+    int rc = snapshots_sync(dom, &e);
 
     if (rc != RC_OK && rc != RC_BUSY) {
         ocf_say("note: the VM's snapshot metadata is not saved to its volume yet, so other nodes would not "
@@ -403,31 +405,31 @@ void snapshots_tell(virDomainPtr dom)
 
 /* Returns true if the file may need an update, without accessing the volume, which may hang. Metadata that
  * was not loaded into libvirt yet is still in the file. */
-static bool may_have_changed(const struct sides *s)
+static bool may_have_changed(const struct snapshot_sync *s)
 {
-    return is_given_back(s) || count(s->dom) != 0;
+    return is_loaded_into_libvirt(s) || count_in_libvirt(s->dom) != 0;
 }
 
-int snapshots_keep(virDomainPtr dom, struct err *e)
+int snapshots_save(virDomainPtr dom, struct err *e)
 {
-    CLEANUP(end) struct sides s = {.lock = -1};
-    int rc = begin(&s, dom, e);
+    CLEANUP(sync_fini) struct snapshot_sync s = {.lock = -1};
+    int rc = sync_init(&s, dom, e);
 
     if (rc == RC_OK && may_have_changed(&s)) {
         rc = take_lock(&s, TAKE_MS, e);
-        rc = rc == RC_OK ? agree(&s, e) : rc;
+        rc = rc == RC_OK ? sync_file_and_libvirt(&s, e) : rc;
     }
     return rc;
 }
 
 int snapshots_move(virDomainPtr dom, const char *const *names, size_t n, struct err *e)
 {
-    int rc = snapshots_keep(dom, e);
+    int rc = snapshots_save(dom, e);
 
     return rc == RC_OK || rc == RC_NOT_FOUND ? snapshots_rename(names, n, e) : rc;
 }
 
-static int keep_last(void)
+static int save_metadata_in_child(void)
 {
     struct err e = ERR_INIT;
     AUTO_CONNECTION virConnectPtr conn = NULL;
@@ -435,20 +437,20 @@ static int keep_last(void)
     int rc = vm_open(&conn);
 
     if (rc == OCF_SUCCESS && virt_find(conn, vm.uuid, &dom) > 0) {
-        rc = snapshots_keep(dom, &e) == RC_OK ? OCF_SUCCESS : OCF_ERR_GENERIC;
+        rc = snapshots_save(dom, &e) == RC_OK ? OCF_SUCCESS : OCF_ERR_GENERIC;
     }
     return rc;
 }
 
-void snapshots_keep_last(virDomainPtr dom)
+void snapshots_save_before_stop(virDomainPtr dom)
 {
     static bool tried;
     struct err e = ERR_INIT;
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
-    struct sides s;
+    struct snapshot_sync s;
 
-    if (!tried && begin(&s, dom, &e) == RC_OK && may_have_changed(&s) &&
-        bounded_ask(keep_last, LAST_MS, &said) != OCF_SUCCESS) {
+    if (!tried && sync_init(&s, dom, &e) == RC_OK && may_have_changed(&s) &&
+        bounded_ask(save_metadata_in_child, LAST_MS, &said) != OCF_SUCCESS) {
         ocf_say("note: cannot save the VM's latest snapshot metadata; a snapshot taken just before the stop "
                 "will be unknown to libvirt at the next start");
     }
@@ -459,11 +461,11 @@ void snapshots_keep_last(virDomainPtr dom)
 
 /* The lock is held until this process exits, so that no other agent reloads the metadata during the
  * migration. */
-static struct sides moving = {.lock = -1};
+static struct snapshot_sync moving = {.lock = -1};
 static bool taken;
 
 /* Deletes libvirt's snapshot metadata, children first, so that libvirt does not have to rewrite them. */
-static int forget_snapshots(virDomainPtr dom)
+static int delete_snapshot_metadata(virDomainPtr dom)
 {
     AUTO_FREE virDomainSnapshotPtr *list = NULL;
     int n = virDomainListAllSnapshots(dom, &list, VIR_DOMAIN_SNAPSHOT_LIST_TOPOLOGICAL), rc = n < 0 ? -1 : 0;
@@ -475,7 +477,7 @@ static int forget_snapshots(virDomainPtr dom)
     return rc;
 }
 
-static int forget_checkpoints(virDomainPtr dom)
+static int delete_checkpoint_metadata(virDomainPtr dom)
 {
     AUTO_FREE virDomainCheckpointPtr *list = NULL;
     int n = virDomainListAllCheckpoints(dom, &list, VIR_DOMAIN_CHECKPOINT_LIST_TOPOLOGICAL);
@@ -488,41 +490,41 @@ static int forget_checkpoints(virDomainPtr dom)
     return rc;
 }
 
-int snapshots_take(virDomainPtr dom, struct err *e)
+int snapshots_save_and_unload(virDomainPtr dom, struct err *e)
 {
-    int rc = begin(&moving, dom, e);
+    int rc = sync_init(&moving, dom, e);
 
     rc = rc == RC_OK ? take_lock(&moving, TAKE_MS, e) : rc;
     if (rc == RC_OK && may_have_changed(&moving)) {
-        rc = agree(&moving, e);
+        rc = sync_file_and_libvirt(&moving, e);
         taken = rc == RC_OK;
         if (taken) {
             lock_note(moving.lock, "they are in the file"); /* so that the next sync reloads them */
         }
-        if (taken && (forget_snapshots(dom) < 0 || forget_checkpoints(dom) < 0)) {
+        if (taken && (delete_snapshot_metadata(dom) < 0 || delete_checkpoint_metadata(dom) < 0)) {
             rc = err_set(e, RC_FAILED, "cannot remove the VM's snapshot metadata from libvirt: %s",
                          virt_why());
-            snapshots_return(dom);
+            snapshots_reload(dom);
         }
     }
-    return rc == RC_NOT_FOUND && count(dom) == 0 ? RC_OK : rc;
+    return rc == RC_NOT_FOUND && count_in_libvirt(dom) == 0 ? RC_OK : rc;
 }
 
-void snapshots_return(virDomainPtr dom)
+void snapshots_reload(virDomainPtr dom)
 {
     struct err e = ERR_INIT;
 
     moving.dom = dom;
     if (taken) {
-        kept_fini(&moving.file);
-        kept_fini(&moving.libvirt);
-        if (agree(&moving, &e) != RC_OK) {
+        snapshot_list_fini(&moving.file);
+        snapshot_list_fini(&moving.libvirt);
+        if (sync_file_and_libvirt(&moving, &e) != RC_OK) {
             ocf_say("note: the VM stays on this host, but its snapshots cannot be registered with libvirt "
                     "again yet: %s",
                     e.msg);
         }
     }
-    end(&moving);
+    sync_fini(&moving);
     moving.lock = -1;
     taken = false;
 }

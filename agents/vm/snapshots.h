@@ -2,7 +2,7 @@
  * snapshots.h - preserves libvirt's snapshot and checkpoint metadata across stops and migrations.
  *
  * libvirt discards the metadata when a transient domain stops, and refuses to migrate a domain that has
- * any. The data itself stays in the images. So a file on the VM's volume (kept.h) tracks libvirt's
+ * any. The data itself stays in the images. So a file on the VM's volume (snapshot_list.h) tracks libvirt's
  * metadata while the VM runs, and is loaded into libvirt wherever the VM runs next.
  *
  * A lock file on this host records the QEMU process for which the file was loaded. From then on libvirt is
@@ -23,25 +23,25 @@
  * because its bitmap is damaged, and for a snapshot that libvirt rejects. Returns RC_OK, RC_BUSY if
  * another agent is synchronising, or another error with e set.
  */
-int snapshots_follow(virDomainPtr dom, struct err *e);
-/* Calls snapshots_follow(), and on failure prints "again: …" so that clusterd retries. */
-void snapshots_tell(virDomainPtr dom);
+int snapshots_sync(virDomainPtr dom, struct err *e);
+/* Calls snapshots_sync(), and on failure prints "again: …" so that clusterd retries. */
+void snapshots_sync_and_report(virDomainPtr dom);
 /* Saves libvirt's metadata to the file before the domain stops. Returns RC_OK, or sets e. */
-int snapshots_keep(virDomainPtr dom, struct err *e);
+int snapshots_save(virDomainPtr dom, struct err *e);
 /*
  * Prepares the metadata before a running VM switches to copies of its images. names holds n paths in FROM,
  * TO pairs. The snapshots name the copies as soon as the definition does. Returns RC_OK, or sets e.
  */
 int snapshots_move(virDomainPtr dom, const char *const *names, size_t n, struct err *e);
-/* Like snapshots_keep(), but with a timeout, because a stop must not wait for a hung volume (S2). */
-void snapshots_keep_last(virDomainPtr dom);
+/* Like snapshots_save(), but with a timeout, because a stop must not wait for a hung volume (S2). */
+void snapshots_save_before_stop(virDomainPtr dom);
 /*
  * Before a live migration, saves the metadata to the file and removes it from this host's libvirt.
- * snapshots_follow() returns RC_BUSY until this process exits or calls snapshots_return(). On failure,
+ * snapshots_sync() returns RC_BUSY until this process exits or calls snapshots_reload(). On failure,
  * sets e and leaves libvirt's metadata as it was.
  */
-int snapshots_take(virDomainPtr dom, struct err *e);
-/* After a failed migration, reloads the metadata that snapshots_take() removed from libvirt. */
-void snapshots_return(virDomainPtr dom);
+int snapshots_save_and_unload(virDomainPtr dom, struct err *e);
+/* After a failed migration, reloads the metadata that snapshots_save_and_unload() removed from libvirt. */
+void snapshots_reload(virDomainPtr dom);
 
 #endif

@@ -23,17 +23,17 @@
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
 
-#define LOG_DIR  "/var/log/swtpm/libvirt/qemu" /* where libvirt puts its own swtpm logs */
-#define QEMU_DIR "/var/lib/libvirt/qemu"       /* owned by the user that libvirt runs QEMU as */
-#define ARGS_MAX 24
-#define CTRL_FD  3
-#define LOG_FD   4 /* must match QEMU_TPM_LOG */
-#define EMULATOR "swtpm"
-#define SETUP    "swtpm_setup"
-#define END_MS   2000
-#define COMES_S  30 /* wait for an incoming VM's QEMU; usually takes 1-2 s */
+#define LOG_DIR      "/var/log/swtpm/libvirt/qemu" /* where libvirt puts its own swtpm logs */
+#define QEMU_DIR     "/var/lib/libvirt/qemu"       /* owned by the user that libvirt runs QEMU as */
+#define ARGS_MAX     24
+#define CTRL_FD      3
+#define LOG_FD       4 /* must match QEMU_TPM_LOG */
+#define EMULATOR     "swtpm"
+#define SETUP        "swtpm_setup"
+#define END_MS       2000
+#define QEMU_START_S 30 /* wait for an incoming VM's QEMU; usually takes 1-2 s */
 
-void tpm_socket(const char *uuid, char out[TPM_SOCKET_SIZE])
+void tpm_socket_path(const char *uuid, char out[TPM_SOCKET_SIZE])
 {
     (void)snprintf(out, TPM_SOCKET_SIZE, TPM_DIR "/%s.sock", uuid);
 }
@@ -47,7 +47,7 @@ struct owner {
 
 /* Returns the user to run swtpm as, or root if none exists. "tss" is libvirt's default, and the only one of
  * the two that Debian's package creates. */
-static struct owner owner_here(void)
+static struct owner find_swtpm_user(void)
 {
     static const char *const names[] = {"tss", "swtpm"};
 
@@ -63,7 +63,7 @@ static struct owner owner_here(void)
 
 /* Gives the state directory and its files to the user. This is done at each start, because user IDs may
  * differ between hosts. */
-static int hand_over(const char *state, struct owner to, struct err *e)
+static int chown_tpm_state(const char *state, struct owner to, struct err *e)
 {
     AUTO_CLOSEDIR DIR *d = opendir(state);
     struct dirent *de;
@@ -85,7 +85,7 @@ static int hand_over(const char *state, struct owner to, struct err *e)
 
 /* ---- running swtpm and swtpm_setup ---- */
 
-static void add(const char **args, size_t *n, const char *arg)
+static void add_arg(const char **args, size_t *n, const char *arg)
 {
     if (*n + 1 < ARGS_MAX) {
         args[(*n)++] = arg;
@@ -111,7 +111,7 @@ static bool switch_user(struct owner who)
 }
 
 /* In the child: switches to the user and executes the program, with only the socket and the log open. */
-static void become(const char *const *args, struct owner who, int ctrl, int log)
+static void exec_as_user(const char *const *args, struct owner who, int ctrl, int log)
 {
     int null = open("/dev/null", O_RDWR);
 
@@ -139,13 +139,13 @@ static int open_log(const char *name, struct err *e)
 }
 
 /* Runs a program as `who`, and waits for it to exit. */
-static int run(const char *const *args, struct owner who, const char *name, struct err *e)
+static int run_as_user(const char *const *args, struct owner who, const char *name, struct err *e)
 {
     int log = open_log(name, e), status = 0;
     pid_t pid = log >= 0 ? fork() : -1;
 
     if (pid == 0) {
-        become(args, who, -1, log);
+        exec_as_user(args, who, -1, log);
     }
     if (log >= 0) {
         (void)close(log);
@@ -167,7 +167,7 @@ static int run(const char *const *args, struct owner who, const char *name, stru
 }
 
 /* Starts a program that outlives the agent: a double fork makes it a child of init. */
-static int leave(const char *const *args, struct owner who, int ctrl, int log, struct err *e)
+static int spawn_detached(const char *const *args, struct owner who, int ctrl, int log, struct err *e)
 {
     pid_t pid = fork();
     int status = 0;
@@ -176,7 +176,7 @@ static int leave(const char *const *args, struct owner who, int ctrl, int log, s
         (void)setsid();
         pid = fork();
         if (pid == 0) {
-            become(args, who, ctrl, log);
+            exec_as_user(args, who, ctrl, log);
         }
         _exit(pid < 0);
     }
@@ -187,30 +187,30 @@ static int leave(const char *const *args, struct owner who, int ctrl, int log, s
 
 /* ---- the TPM ---- */
 
-int tpm_make(const struct domain *d, const char *state, struct err *e)
+int tpm_create(const struct domain *d, const char *state, struct err *e)
 {
     static const char *const rest[] = {"--createek", "--create-ek-cert", "--create-platform-cert",
                                        "--lock-nvram", "--not-overwrite"};
-    struct owner who = owner_here();
+    struct owner who = find_swtpm_user();
     const char *args[ARGS_MAX];
     char id[300];
     size_t n = 0;
     int rc;
 
     (void)snprintf(id, sizeof id, "%.200s:%s", d->name, d->uuid);
-    add(args, &n, SETUP);
+    add_arg(args, &n, SETUP);
     if (firmware_is_tpm2(firmware_tpm(d))) {
-        add(args, &n, "--tpm2");
+        add_arg(args, &n, "--tpm2");
     }
-    add(args, &n, "--tpm-state");
-    add(args, &n, state);
-    add(args, &n, "--vmid");
-    add(args, &n, id);
+    add_arg(args, &n, "--tpm-state");
+    add_arg(args, &n, state);
+    add_arg(args, &n, "--vmid");
+    add_arg(args, &n, id);
     for (size_t i = 0; i < sizeof rest / sizeof *rest; i++) {
-        add(args, &n, rest[i]);
+        add_arg(args, &n, rest[i]);
     }
-    rc = hand_over(state, who, e);
-    return rc == RC_OK ? run(args, who, d->name, e) : rc;
+    rc = chown_tpm_state(state, who, e);
+    return rc == RC_OK ? run_as_user(args, who, d->name, e) : rc;
 }
 
 /* Creates the emulator's listening socket, accessible only to QEMU's user. Returns its descriptor, or
@@ -239,7 +239,7 @@ static int listen_at(const char *path, struct err *e)
     return fd;
 }
 
-static int launch(const struct domain *d, const char *state, struct owner who, struct err *e)
+static int launch_emulator(const struct domain *d, const char *state, struct owner who, struct err *e)
 {
     const char *args[ARGS_MAX];
     char dir[PATH_MAX], socket[TPM_SOCKET_SIZE], name[160];
@@ -247,29 +247,29 @@ static int launch(const struct domain *d, const char *state, struct owner who, s
     AUTO_CLOSE int log = -1;
     size_t n = 0;
 
-    tpm_socket(d->uuid, socket);
+    tpm_socket_path(d->uuid, socket);
     ctrl = listen_at(socket, e);
     log = ctrl >= 0 ? open_log(d->name, e) : -1;
     (void)snprintf(dir, sizeof dir, "dir=%s,mode=0600", state);
     (void)snprintf(name, sizeof name, QEMU_TPM_LOG "%s", d->uuid);
-    add(args, &n, EMULATOR);
-    add(args, &n, "socket");
-    add(args, &n, "--ctrl");
-    add(args, &n, "type=unixio,fd=3");
-    add(args, &n, "--tpmstate");
-    add(args, &n, dir);
-    add(args, &n, "--log");
-    add(args, &n, name);
-    add(args, &n, "--terminate");
+    add_arg(args, &n, EMULATOR);
+    add_arg(args, &n, "socket");
+    add_arg(args, &n, "--ctrl");
+    add_arg(args, &n, "type=unixio,fd=3");
+    add_arg(args, &n, "--tpmstate");
+    add_arg(args, &n, dir);
+    add_arg(args, &n, "--log");
+    add_arg(args, &n, name);
+    add_arg(args, &n, "--terminate");
     if (firmware_is_tpm2(firmware_tpm(d))) {
-        add(args, &n, "--tpm2");
+        add_arg(args, &n, "--tpm2");
     }
-    return log >= 0 ? leave(args, who, ctrl, log, e) : RC_IO;
+    return log >= 0 ? spawn_detached(args, who, ctrl, log, e) : RC_IO;
 }
 
 /* Starts a detached process that terminates the emulator if no QEMU appears, because the migration failed
  * early. */
-static int watch(const char *uuid, struct err *e)
+static int spawn_emulator_reaper(const char *uuid, struct err *e)
 {
     pid_t pid = fork();
     struct qemu q;
@@ -282,10 +282,10 @@ static int watch(const char *uuid, struct err *e)
             _exit(pid < 0);
         }
         (void)close_range(0, ~0U, 0);
-        for (int s = 0; s < COMES_S && !(qemu_get(uuid, &q) == 1 && !q.emulates_tpm); s++) {
+        for (int s = 0; s < QEMU_START_S && !(qemu_get(uuid, &q) == 1 && !q.emulates_tpm); s++) {
             (void)sleep(1);
         }
-        tpm_end(uuid);
+        tpm_stop_if_unused(uuid);
         _exit(0);
     }
     while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
@@ -297,14 +297,14 @@ static int watch(const char *uuid, struct err *e)
 
 int tpm_start(const struct domain *d, const char *state, bool comes, struct err *e)
 {
-    struct owner who = owner_here();
+    struct owner who = find_swtpm_user();
     char lock[PATH_MAX];
     struct stat st;
     int rc;
 
     if (!comes) {
-        rc = hand_over(state, who, e);
-        return rc == RC_OK ? launch(d, state, who, e) : rc;
+        rc = chown_tpm_state(state, who, e);
+        return rc == RC_OK ? launch_emulator(d, state, who, e) : rc;
     }
     if (stat(state, &st) < 0) {
         return err_set(e, RC_NOT_FOUND, "'%s': %s", state, strerror(errno));
@@ -316,11 +316,11 @@ int tpm_start(const struct domain *d, const char *state, bool comes, struct err 
      */
     (void)snprintf(lock, sizeof lock, "%s/.lock", state);
     (void)unlink(lock);
-    rc = launch(d, state, (struct owner){st.st_uid, st.st_gid}, e);
-    return rc == RC_OK ? watch(d->uuid, e) : rc;
+    rc = launch_emulator(d, state, (struct owner){st.st_uid, st.st_gid}, e);
+    return rc == RC_OK ? spawn_emulator_reaper(d->uuid, e) : rc;
 }
 
-void tpm_end(const char *uuid)
+void tpm_stop_if_unused(const char *uuid)
 {
     char path[TPM_SOCKET_SIZE];
     struct qemu q;
@@ -328,7 +328,7 @@ void tpm_end(const char *uuid)
     if (qemu_get(uuid, &q) == 1 && q.emulates_tpm) {
         qemu_signal(uuid, SIGTERM);
         (void)qemu_wait_end(uuid, END_MS);
-        tpm_socket(uuid, path);
+        tpm_socket_path(uuid, path);
         (void)unlink(path);
     }
 }

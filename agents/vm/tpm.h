@@ -21,9 +21,9 @@
 #define TPM_SOCKET_SIZE 108 /* as in struct sockaddr_un */
 
 /* Gets the path of the socket on which the VM's emulator listens. */
-void tpm_socket(const char *uuid, char out[TPM_SOCKET_SIZE]);
+void tpm_socket_path(const char *uuid, char out[TPM_SOCKET_SIZE]);
 /* Creates a new TPM, with an endorsement key and its certificates, in the empty directory `state`. */
-int tpm_make(const struct domain *d, const char *state, struct err *e);
+int tpm_create(const struct domain *d, const char *state, struct err *e);
 /*
  * Starts the emulator for the domain's TPM, whose state is in the directory `state`. `comes` is true for
  * an incoming migration, while the source's emulator has that state open. Returns RC_OK, RC_FAILED, RC_IO
@@ -31,6 +31,6 @@ int tpm_make(const struct domain *d, const char *state, struct err *e);
  */
 int tpm_start(const struct domain *d, const char *state, bool comes, struct err *e);
 /* Terminates the VM's emulator if the VM has no QEMU process. */
-void tpm_end(const char *uuid);
+void tpm_stop_if_unused(const char *uuid);
 
 #endif

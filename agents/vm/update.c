@@ -21,7 +21,7 @@ static struct domain next;
 static struct domain_changes changes;
 
 /* One change that is being applied to the running VM. */
-struct live {
+struct live_change {
     virDomainPtr dom;
     const struct domain_change *c;
     char why[200]; /* why the change stays pending; may be empty */
@@ -31,14 +31,15 @@ struct live {
 
 /* Returns true if the running VM has the device; with `source`, its source must match too. If the live XML
  * is unreadable, returns the answer that makes the caller attempt the attach or detach. */
-static bool is_there(virDomainPtr dom, const xmlNode *device, bool source)
+static bool vm_has_device(virDomainPtr dom, const xmlNode *device, bool source)
 {
     CLEANUP(domain_fini) struct domain live = {.n_disks = 0};
 
     return vm_load_live(dom, &live, NULL) == RC_OK ? domain_has_device(&live, device, source) : !source;
 }
 
-static bool do_device(struct live *l, const xmlNode *device, int (*fn)(virDomainPtr, const char *, unsigned))
+static bool call_device_api(struct live_change *l, const xmlNode *device,
+                            int (*fn)(virDomainPtr, const char *, unsigned))
 {
     xmlBuffer *b = xmlBufferCreate();
     bool done = b != NULL && xmlNodeDump(b, device->doc, (xmlNode *)(uintptr_t)device, 0, 0) > 0 &&
@@ -53,15 +54,15 @@ static bool do_device(struct live *l, const xmlNode *device, int (*fn)(virDomain
 
 /* Hot-unplugs a device and waits for it to disappear. The guest must cooperate, which may take long or
  * never happen. */
-static bool detach(struct live *l)
+static bool detach_device(struct live_change *l)
 {
-    bool there = is_there(l->dom, l->c->was, false);
+    bool there = vm_has_device(l->dom, l->c->was, false);
 
-    if (there && !do_device(l, l->c->was, virDomainDetachDeviceFlags)) {
+    if (there && !call_device_api(l, l->c->was, virDomainDetachDeviceFlags)) {
         return false;
     }
     while (there && ocf_left_ms() > SPARE_MS && !bounded_cancelled()) {
-        there = is_there(l->dom, l->c->was, false);
+        there = vm_has_device(l->dom, l->c->was, false);
         ocf_sleep_ms(there ? GONE_MS : 0);
     }
     if (there) {
@@ -70,22 +71,23 @@ static bool detach(struct live *l)
     return !there;
 }
 
-static bool change_device(struct live *l)
+static bool change_device(struct live_change *l)
 {
     if (l->c->is == NULL) {
-        return detach(l);
+        return detach_device(l);
     }
     if (l->c->was == NULL) {
         /* QEMU refuses an image that another QEMU has open (S8). */
-        return is_there(l->dom, l->c->is, true) || do_device(l, l->c->is, virDomainAttachDeviceFlags);
+        return vm_has_device(l->dom, l->c->is, true) ||
+               call_device_api(l, l->c->is, virDomainAttachDeviceFlags);
     }
     /* A disk's image is never replaced live, because a running guest cannot handle that. */
-    return l->c->part != CHANGE_DISK && do_device(l, l->c->is, virDomainUpdateDeviceFlags);
+    return l->c->part != CHANGE_DISK && call_device_api(l, l->c->is, virDomainUpdateDeviceFlags);
 }
 
 /* ---- applying all changes ---- */
 
-static bool said(struct live *l, int rc)
+static bool check_libvirt_result(struct live_change *l, int rc)
 {
     if (rc != 0) {
         (void)snprintf(l->why, sizeof l->why, "%s", virt_why());
@@ -94,16 +96,18 @@ static bool said(struct live *l, int rc)
 }
 
 /* Applies one change. Returns false if it must wait for the next start. */
-static bool change(struct live *l)
+static bool apply_change(struct live_change *l)
 {
     struct domain_size size = domain_size(&next);
 
     switch (l->c->part) {
     case CHANGE_MEMORY:
-        return said(l, virDomainSetMemoryFlags(l->dom, (unsigned long)size.current_mib * KIB_OF_MIB,
-                                               VIR_DOMAIN_AFFECT_LIVE));
+        return check_libvirt_result(l, virDomainSetMemoryFlags(l->dom,
+                                                               (unsigned long)size.current_mib * KIB_OF_MIB,
+                                                               VIR_DOMAIN_AFFECT_LIVE));
     case CHANGE_CPUS:
-        return said(l, virDomainSetVcpusFlags(l->dom, size.current_cpus, VIR_DOMAIN_AFFECT_LIVE));
+        return check_libvirt_result(
+            l, virDomainSetVcpusFlags(l->dom, size.current_cpus, VIR_DOMAIN_AFFECT_LIVE));
     case CHANGE_DISK:
     case CHANGE_MEDIUM:
     case CHANGE_CARD:
@@ -116,20 +120,20 @@ static bool change(struct live *l)
     return false;
 }
 
-static int update(struct action *a)
+static int run_update(struct action *a)
 {
     struct change_list left = {.more = 0};
 
     /* Remove devices first, to free their target names and slots for new ones. */
     for (int removed = 1; removed >= 0; removed--) {
         for (unsigned i = 0; i < changes.n; i++) {
-            struct live l = {.dom = a->dom, .c = &changes.v[i]};
+            struct live_change l = {.dom = a->dom, .c = &changes.v[i]};
             bool goes = l.c->was != NULL && l.c->is == NULL;
 
             if (goes != removed) {
                 continue;
             }
-            if (change(&l)) {
+            if (apply_change(&l)) {
                 ocf_say("now: %s", l.c->text);
             } else {
                 change_list_add(&left, l.c->text, l.why);
@@ -144,7 +148,7 @@ static int update(struct action *a)
     return OCF_SUCCESS;
 }
 
-static int read_next(struct action *a)
+static int read_pending_definition(struct action *a)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     struct err *e = &a->error;
@@ -173,6 +177,6 @@ const struct action_row action_update = {
                    "maximum. Reports the changes that must wait for the next cold start.",
     .needs = NEEDS_DEFINITION | NEEDS_LOCK | NEEDS_RUNNING,
     .params = {"next"},
-    .prepare = read_next,
-    .run = update,
+    .prepare = read_pending_definition,
+    .run = run_update,
 };

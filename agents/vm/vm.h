@@ -109,7 +109,7 @@ int vm_check_moves(const struct domain *live);
 
 /*
  * C7: its block devices are in use on no other host, and from now on are its own. OCF_SUCCESS, or fails with
- * who has them. A launch that fails afterwards gives them back: disk_keeper_end().
+ * who has them. A launch that fails afterwards gives them back: disk_keeper_stop().
  */
 int vm_lock_disks(void);
 /* The same for one that runs, and may have been started before there were such locks. */

@@ -43,7 +43,7 @@ static bool is_world_wide(const char *text)
 
 /* Reads a disk's WWN. SCSI disks and their paths have the form "naa.600140...", which udev calls
  * wwn-0x600140... */
-static bool read_name(const char *dir, bool any, char name[LUN_SIZE])
+static bool read_wwn(const char *dir, bool any, char name[LUN_SIZE])
 {
     char text[256];
 
@@ -77,7 +77,7 @@ static bool add_lun(struct luns *l, const char *name)
     return true;
 }
 
-static bool collect(const char *dir, unsigned depth, struct luns *l);
+static bool collect_luns(const char *dir, unsigned depth, struct luns *l);
 
 /* Collects the LUNs under a device-mapper or RAID device. Returns false if one of them has no WWN. */
 static bool collect_slaves(const char *dir, unsigned depth, struct luns *l, bool *any)
@@ -95,13 +95,13 @@ static bool collect_slaves(const char *dir, unsigned depth, struct luns *l, bool
         if (e->d_name[0] != '.') {
             *any = true;
             (void)snprintf(path, sizeof path, "%s/slaves/%s", dir, e->d_name);
-            good = realpath(path, real) != NULL && collect(real, depth + 1, l);
+            good = realpath(path, real) != NULL && collect_luns(real, depth + 1, l);
         }
     }
     return good;
 }
 
-static bool collect(const char *dir, unsigned depth, struct luns *l)
+static bool collect_luns(const char *dir, unsigned depth, struct luns *l)
 {
     char path[PATH_MAX + 16], whole[PATH_MAX], name[LUN_SIZE];
     bool any = false;
@@ -118,9 +118,9 @@ static bool collect(const char *dir, unsigned depth, struct luns *l)
     if (f != NULL) { /* a partition: the parent directory is its disk */
         (void)fclose(f);
         (void)snprintf(path, sizeof path, "%s/..", dir);
-        return realpath(path, whole) != NULL && collect(whole, depth + 1, l);
+        return realpath(path, whole) != NULL && collect_luns(whole, depth + 1, l);
     }
-    return read_name(dir, l->any, name) && add_lun(l, name);
+    return read_wwn(dir, l->any, name) && add_lun(l, name);
 }
 
 static int by_name(const void *a, const void *b)
@@ -129,7 +129,8 @@ static int by_name(const void *a, const void *b)
 }
 
 /* Writes the sorted WWNs of all disks under these devices. */
-static bool name_all(const char *sys, const dev_t *dev, size_t n, struct luns *l, char *out, size_t size)
+static bool format_lun_names(const char *sys, const dev_t *dev, size_t n, struct luns *l, char *out,
+                             size_t size)
 {
     char path[PATH_MAX], real[PATH_MAX];
     size_t len = 0;
@@ -137,7 +138,7 @@ static bool name_all(const char *sys, const dev_t *dev, size_t n, struct luns *l
     out[0] = '\0';
     for (size_t i = 0; i < n; i++) {
         (void)snprintf(path, sizeof path, "%s/dev/block/%u:%u", sys, major(dev[i]), minor(dev[i]));
-        if (realpath(path, real) == NULL || !collect(real, 0, l)) {
+        if (realpath(path, real) == NULL || !collect_luns(real, 0, l)) {
             return false;
         }
     }
@@ -161,22 +162,22 @@ bool luns_below_all(const char *sys, const dev_t *dev, size_t n, char *out, size
 {
     struct luns l = {.n = 0};
 
-    return name_all(sys, dev, n, &l, out, size);
+    return format_lun_names(sys, dev, n, &l, out, size);
 }
 
 /* Like luns_below(), but accepts every globally unique type of ID, such as NVMe's "eui.", and keeps the
  * type prefix. */
-static bool luns_named(const char *sys, dev_t dev, char *out, size_t size)
+static bool luns_below_any_type(const char *sys, dev_t dev, char *out, size_t size)
 {
     struct luns l = {.any = true};
 
-    return name_all(sys, &dev, 1, &l, out, size);
+    return format_lun_names(sys, &dev, 1, &l, out, size);
 }
 
 /* ---- disk identity ---- */
 
 /* Whether the device is built from other block devices, as RAID, LVM and multipath devices are. */
-static bool has_parts(const char *dir)
+static bool has_slave_devices(const char *dir)
 {
     char path[PATH_MAX + 32];
     struct dirent *e = NULL;
@@ -198,14 +199,14 @@ bool disk_id(const char *sys, dev_t dev, char out[DISK_ID_SIZE])
     read_line(path, "partition", part);
     read_line(path, "dm/uuid", uuid);
     multipath = strncmp(uuid, "mpath-", 6) == 0 || sscanf(uuid, "part%31[0-9]-mpath-", part) == 1;
-    if ((!multipath && has_parts(path)) || !luns_named(sys, dev, names, sizeof names)) {
+    if ((!multipath && has_slave_devices(path)) || !luns_below_any_type(sys, dev, names, sizeof names)) {
         return false; /* no WWN, or another host may assemble the device differently */
     }
     (void)snprintf(out, DISK_ID_SIZE, "%s%s%.31s", names, part[0] != '\0' ? " part " : "", part);
     return true;
 }
 
-bool disk_id_add(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size)
+bool disk_id_append_sorted(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size)
 {
     size_t len = strlen(id);
 

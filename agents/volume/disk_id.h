@@ -21,7 +21,7 @@
 bool disk_id(const char *sys, dev_t dev, char out[DISK_ID_SIZE]);
 /* Appends n names of `size` bytes each to `id`. Sorts the names first, because hosts may list them in any
  * order. Returns false if they do not fit. */
-bool disk_id_add(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size);
+bool disk_id_append_sorted(char id[DISK_ID_SIZE], void *names, unsigned n, size_t size);
 
 /* ---- the LUNs below a block device ---- */
 

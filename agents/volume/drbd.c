@@ -25,7 +25,7 @@ struct reader {
 };
 
 /* Reads the next token. Returns false at the end of the text or if the token is too long. */
-static bool next(struct reader *r)
+static bool next_token(struct reader *r)
 {
     bool quoted;
     size_t len;
@@ -52,7 +52,7 @@ static bool next(struct reader *r)
     return true;
 }
 
-static bool is(const struct reader *r, const char *word)
+static bool token_is(const struct reader *r, const char *word)
 {
     return strcmp(r->word, word) == 0;
 }
@@ -80,36 +80,36 @@ static bool add_address(struct resource *x, const char *address)
 
 /* Handles one token inside a resource. DRBD 8.4 has a fencing policy per volume, DRBD 9 per connection.
  * Returns false if an address is missing or there are too many. */
-static bool read_word(struct resource *x, struct reader *r, unsigned minor)
+static bool handle_token(struct resource *x, struct reader *r, unsigned minor)
 {
-    if (is(r, "{")) {
+    if (token_is(r, "{")) {
         x->depth++;
-    } else if (is(r, "}")) {
+    } else if (token_is(r, "}")) {
         x->depth--;
         if (x->depth < x->volume_depth) {
             x->volume_depth = 0;
             x->here = false;
         }
-    } else if (is(r, "volume") && x->volume_depth == 0) {
+    } else if (token_is(r, "volume") && x->volume_depth == 0) {
         x->volume_depth = x->depth + 1;
-        if (next(r) && !x->found) {
+        if (next_token(r) && !x->found) {
             memcpy(x->volume, r->word, sizeof x->volume);
         }
-    } else if (is(r, "minor")) {
-        x->here = next(r) && strtoul(r->word, NULL, 10) == minor;
+    } else if (token_is(r, "minor")) {
+        x->here = next_token(r) && strtoul(r->word, NULL, 10) == minor;
         x->found = x->found || x->here;
-    } else if (is(r, "fencing") && next(r)) {
-        x->fenced = x->fenced || (!is(r, "dont-care") && (x->here || x->volume_depth == 0));
-    } else if (is(r, "ipv4") || is(r, "ipv6") || is(r, "ssocks") || is(r, "sdp")) {
-        return next(r) && add_address(x, r->word);
+    } else if (token_is(r, "fencing") && next_token(r)) {
+        x->fenced = x->fenced || (!token_is(r, "dont-care") && (x->here || x->volume_depth == 0));
+    } else if (token_is(r, "ipv4") || token_is(r, "ipv6") || token_is(r, "ssocks") || token_is(r, "sdp")) {
+        return next_token(r) && add_address(x, r->word);
     }
     return true;
 }
 
-static bool name_it(struct resource *x, char id[DISK_ID_SIZE])
+static bool format_drbd_id(struct resource *x, char id[DISK_ID_SIZE])
 {
     (void)snprintf(id, DISK_ID_SIZE, "DRBD %s/%s", x->name, x->volume);
-    return disk_id_add(id, x->address, x->n, sizeof x->address[0]) &&
+    return disk_id_append_sorted(id, x->address, x->n, sizeof x->address[0]) &&
            x->n > 1; /* without a peer, the disk is local to this host */
 }
 
@@ -119,19 +119,19 @@ bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fe
     struct resource *x = calloc(1, sizeof *x);
     bool good = x != NULL, found = false;
 
-    while (good && !found && next(&r)) {
-        if (x->depth == 0 && is(&r, "resource")) {
+    while (good && !found && next_token(&r)) {
+        if (x->depth == 0 && token_is(&r, "resource")) {
             memset(x, 0, sizeof *x);
-            good = next(&r);
+            good = next_token(&r);
             memcpy(x->name, r.word, sizeof x->name);
-        } else if (x->depth == 0 && !is(&r, "{")) {
+        } else if (x->depth == 0 && !token_is(&r, "{")) {
             good = false;
         } else {
-            good = read_word(x, &r, minor);
+            good = handle_token(x, &r, minor);
             found = good && x->depth == 0 && x->found;
         }
     }
-    found = found && name_it(x, id);
+    found = found && format_drbd_id(x, id);
     *fenced = found && x->fenced;
     free(x);
     return found;
@@ -148,7 +148,7 @@ static int check_state(unsigned minor, struct err *e)
     int rc;
 
     (void)snprintf(number, sizeof number, "%u", minor);
-    rc = program_read(args, &said, e);
+    rc = program_capture_output(args, &said, e);
     buf_u8(&said, 0);
     if (rc == RC_OK && !said.failed) {
         const char *state = (const char *)said.data;
@@ -164,7 +164,7 @@ static int check_state(unsigned minor, struct err *e)
     return rc;
 }
 
-bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
+bool drbd_check_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
 {
     const char *const args[] = {"drbdsetup", "show", NULL};
     CLEANUP(buf_fini) struct buf show = BUF_INIT; /* contains secrets: never log it */
@@ -174,7 +174,7 @@ bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e)
     if (major(dev) != DRBD_MAJOR) {
         return false;
     }
-    *rc = program_read(args, &show, e);
+    *rc = program_capture_output(args, &show, e);
     buf_u8(&show, 0);
     if (*rc != RC_OK || show.failed || !drbd_find((const char *)show.data, minor(dev), id, &fenced)) {
         id[0] = '\0';
@@ -201,7 +201,7 @@ int drbd_set_role(unsigned minor, const char *role)
     int rc;
 
     (void)snprintf(name, sizeof name, "minor-%u", minor);
-    rc = program_read(ask, &said, NULL);
+    rc = program_capture_output(ask, &said, NULL);
     buf_u8(&said, 0);
     if (rc == RC_OK && !said.failed && said.len > 1) {
         const char *resource = (const char *)said.data;
@@ -227,7 +227,7 @@ int drbd_open(const char *path, int flags, bool *raised)
     return *raised ? open(path, flags) : fd;
 }
 
-void drbd_lower(const char *path, bool raised)
+void drbd_demote_if_promoted(const char *path, bool raised)
 {
     if (raised) {
         (void)set_role(path, "secondary");

@@ -25,7 +25,7 @@ bool drbd_find(const char *show, unsigned minor, char id[DISK_ID_SIZE], bool *fe
  * *rc is then RC_OK, RC_REFUSED if no VM may start on this host's copy, or RC_FAILED if drbdsetup failed.
  * `e` has the reason.
  */
-bool drbd_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e);
+bool drbd_check_disk(dev_t dev, char id[DISK_ID_SIZE], int *rc, struct err *e);
 
 /*
  * Makes a device "primary" or "secondary". DRBD 9 has one role for each resource and needs its name. DRBD 8.4
@@ -35,10 +35,10 @@ int drbd_set_role(unsigned minor, const char *role);
 
 /*
  * Opens any disk. DRBD 8.4 does not allow reading a secondary device, so this function promotes such a
- * device to primary and sets *raised. Call drbd_lower() after closing the descriptor to demote the device
- * again. Returns a file descriptor, or -1 with errno set.
+ * device to primary and sets *raised. Call drbd_demote_if_promoted() after closing the descriptor to demote
+ * the device again. Returns a file descriptor, or -1 with errno set.
  */
 int drbd_open(const char *path, int flags, bool *raised);
-void drbd_lower(const char *path, bool raised);
+void drbd_demote_if_promoted(const char *path, bool raised);
 
 #endif

@@ -44,7 +44,7 @@ static struct {
     int why;               /* errno for that device */
 } v;
 
-static int fail(const char *why)
+static int fail_not_connected(const char *why)
 {
     return ocf_fail(OCF_ERR_INSTALLED,
                     "volume '%s' on %s: %s; check that the storage is connected to this host", v.name, v.node,
@@ -53,7 +53,7 @@ static int fail(const char *why)
 
 /* Call after a failed open(). Returns whether the device is a DRBD 8.4 secondary, which cannot be opened,
  * and reads its size from sysfs. */
-static bool is_copy(dev_t dev, uint64_t *size)
+static bool is_drbd_secondary(dev_t dev, uint64_t *size)
 {
     char path[64];
     unsigned long long sectors = 0;
@@ -72,7 +72,7 @@ static bool is_copy(dev_t dev, uint64_t *size)
 }
 
 /* Whether the disk responds to a read. The descriptor must bypass the page cache (O_DIRECT). */
-static bool answers(int fd)
+static bool device_responds(int fd)
 {
     void *block = NULL;
     bool good = posix_memalign(&block, BLOCK, BLOCK) == 0 && pread(fd, block, BLOCK, 0) == BLOCK;
@@ -82,7 +82,7 @@ static bool answers(int fd)
 }
 
 /* Whether the device is not yet counted and still fits in the list. Several names can lead to one device. */
-static bool is_new(dev_t dev)
+static bool is_new_device(dev_t dev)
 {
     for (unsigned i = 0; i < v.n; i++) {
         if (v.dev[i] == dev) {
@@ -94,13 +94,13 @@ static bool is_new(dev_t dev)
 
 /* Counts a block device and checks that it responds. With O_EXCL in `flags`, skips devices that the host
  * itself has mounted or uses otherwise, because /dev/disk also lists the host's own disks. */
-static void look_at(const char *path, int flags)
+static void check_device(const char *path, int flags)
 {
     struct stat st;
     uint64_t size = 0;
     AUTO_CLOSE int fd = -1;
 
-    if (stat(path, &st) < 0 || !S_ISBLK(st.st_mode) || !is_new(st.st_rdev)) {
+    if (stat(path, &st) < 0 || !S_ISBLK(st.st_mode) || !is_new_device(st.st_rdev)) {
         return;
     }
     fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC | flags);
@@ -108,7 +108,8 @@ static void look_at(const char *path, int flags)
         return;
     }
     v.dev[v.n++] = st.st_rdev;
-    if (fd < 0 ? is_copy(st.st_rdev, &size) : ioctl(fd, BLKGETSIZE64, &size) == 0 && answers(fd)) {
+    if (fd < 0 ? is_drbd_secondary(st.st_rdev, &size)
+               : ioctl(fd, BLKGETSIZE64, &size) == 0 && device_responds(fd)) {
         v.size_bytes += size;
         v.answer++;
     } else {
@@ -119,13 +120,13 @@ static void look_at(const char *path, int flags)
 
 /* Fails if no device responded. Otherwise prints the sizes, and the LUNs that a fence device must block to
  * keep this host from the volume (D7). */
-static int say(uint64_t size_bytes, uint64_t free_bytes)
+static int report_devices(uint64_t size_bytes, uint64_t free_bytes)
 {
     char luns[240], why[PATH_MAX + 100];
 
     if (v.answer == 0) {
         (void)snprintf(why, sizeof why, "device '%s' is not responding: %s", v.silent, strerror(v.why));
-        return v.n == 0 ? fail("no block devices for VMs were found") : fail(why);
+        return v.n == 0 ? fail_not_connected("no block devices for VMs were found") : fail_not_connected(why);
     }
     if (luns_below_all("/sys", v.dev, v.n, luns, sizeof luns)) {
         ocf_say("luns: %s", luns);
@@ -142,7 +143,7 @@ static bool is_drbd(const char *source)
 
 /* Creates the marker file that makes libvirt's hook (qemu.d/clusterd) activate this group's disks for a
  * VM. */
-static void note_group(const char *group)
+static void create_group_marker(const char *group)
 {
     char path[PATH_MAX];
     int fd;
@@ -162,7 +163,7 @@ static void note_group(const char *group)
 }
 
 /* Removes the group's marker file, because the cluster no longer manages the group. */
-static int detach(const struct volume *volume)
+static int detach_volume(const struct volume *volume)
 {
     const char *group = is_drbd(volume->location) ? "drbd" : lvm_group_name(volume->location);
     char path[PATH_MAX];
@@ -174,7 +175,7 @@ static int detach(const struct volume *volume)
     return OCF_SUCCESS;
 }
 
-static int look_at_group(const struct lvm_group *g)
+static int check_lvm_group(const struct lvm_group *g)
 {
     const char *end = (const char *)g->disks.data + g->disks.len;
     char id[sizeof g->uuid + 16];
@@ -184,7 +185,7 @@ static int look_at_group(const struct lvm_group *g)
         return OCF_ERR_INSTALLED;
     }
     for (const char *disk = (const char *)g->disks.data; disk < end; disk += strlen(disk) + 1) {
-        look_at(disk, 0);
+        check_device(disk, 0);
     }
     if (v.answer < v.n) {
         v.answer = 0; /* all must respond: a logical volume can be on any of them */
@@ -194,13 +195,13 @@ static int look_at_group(const struct lvm_group *g)
                 "should activate it; run: vgchange --setautoactivation n %s",
                 v.name, v.source + 5, v.source + 5);
     }
-    note_group(v.source + 5);
-    return say(g->size_bytes, g->free_bytes);
+    create_group_marker(v.source + 5);
+    return report_devices(g->size_bytes, g->free_bytes);
 }
 
 /* Checks every device in a directory. `deep` includes subdirectories, for DRBD's by-res/RESOURCE/VOLUME.
  * Returns false with errno set if the directory cannot be read. */
-static bool look_below(const char *folder, bool deep)
+static bool scan_device_directory(const char *folder, bool deep)
 {
     struct dirent **entry = NULL;
     int n = scandir(folder, &entry, NULL, alphasort);
@@ -210,9 +211,9 @@ static bool look_below(const char *folder, bool deep)
 
         (void)snprintf(path, sizeof path, "%s/%s", folder, entry[i]->d_name);
         if (deep && entry[i]->d_type == DT_DIR && entry[i]->d_name[0] != '.') {
-            (void)look_below(path, false);
+            (void)scan_device_directory(path, false);
         } else {
-            look_at(path, O_EXCL);
+            check_device(path, O_EXCL);
         }
         free(entry[i]);
     }
@@ -221,7 +222,7 @@ static bool look_below(const char *folder, bool deep)
 }
 
 /* `lvm` is LVM's reason why the source is not a volume group, or "" if the path cannot name a group. */
-static int look_at_folder(const char *lvm)
+static int check_device_directory(const char *lvm)
 {
     char why[PATH_MAX + 600];
     bool read = true;
@@ -229,21 +230,21 @@ static int look_at_folder(const char *lvm)
     /* Retry, because a concurrent check also opens the devices exclusively. */
     for (int i = 0; i < TRIES && read && v.n == 0; i++) {
         ocf_sleep_ms(i > 0 ? PAUSE_MS : 0);
-        read = look_below(v.source, is_drbd(v.source));
+        read = scan_device_directory(v.source, is_drbd(v.source));
     }
     if (!read) {
         (void)snprintf(why, sizeof why, "cannot read '%s': %s%s%s", v.source, strerror(errno),
                        *lvm != '\0' ? "; it is not an LVM volume group either: " : "", lvm);
-        return fail(why);
+        return fail_not_connected(why);
     }
     if (is_drbd(v.source)) {
-        note_group("drbd");
+        create_group_marker("drbd");
     }
-    return say(v.size_bytes, 0);
+    return report_devices(v.size_bytes, 0);
 }
 
 /* Checks that the devices are present and respond; prints their size and their LUNs. */
-static int check(const struct volume *volume)
+static int check_volume(const struct volume *volume)
 {
     const char *group = lvm_group_name(volume->location);
     struct err e = ERR_INIT;
@@ -253,17 +254,17 @@ static int check(const struct volume *volume)
     v.node = volume->node;
     v.source = volume->location;
     if (group == NULL) {
-        return look_at_folder("");
+        return check_device_directory("");
     }
-    return lvm_group_read(group, &g, &e) == RC_OK ? look_at_group(&g) : look_at_folder(e.msg);
+    return lvm_group_read(group, &g, &e) == RC_OK ? check_lvm_group(&g) : check_device_directory(e.msg);
 }
 
 const struct volume_driver device_driver = {
     .type = "device",
     .late = BOUNDED_KILL,
-    .start = check,
-    .monitor = check,
-    .validate = check,
-    .mount = check,
-    .detach = detach,
+    .start = check_volume,
+    .monitor = check_volume,
+    .validate = check_volume,
+    .mount = check_volume,
+    .detach = detach_volume,
 };

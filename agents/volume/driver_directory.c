@@ -13,10 +13,10 @@
 #include "volume/driver.h"
 #include "volume/mounts.h"
 
-#define LET_GO_MS 500
+#define UNMOUNT_RETRY_MS 500
 
 /* Sets *same to whether the directory mounted at the volume's path is the source. */
-static int look_at_both(const struct volume *v, bool *same)
+static int compare_mount_with_source(const struct volume *v, bool *same)
 {
     struct stat a, b;
 
@@ -30,7 +30,7 @@ static int look_at_both(const struct volume *v, bool *same)
     return OCF_SUCCESS;
 }
 
-static int fail_other(const struct volume *v)
+static int fail_foreign_mount(const struct volume *v)
 {
     return ocf_fail(OCF_ERR_GENERIC,
                     "volume '%s' on %s: expected '%s' at mount point '%s', but something else is mounted "
@@ -55,7 +55,7 @@ static int fail_in_use(const struct volume *v, const char *what)
  * Checks that the source is the volume's storage. A mount point is a writable directory even while its
  * storage is not mounted, but only the storage has the .clusterd directory from the volume's first start.
  */
-static int check_known(const struct volume *v)
+static int check_storage_identity(const struct volume *v)
 {
     char folder[PATH_MAX + 16];
     struct stat st;
@@ -80,7 +80,7 @@ static int check_known(const struct volume *v)
  * Only a real write is reliable, because an NFS client caches a refusal for minutes after the server
  * allows access.
  */
-static bool is_refused(const struct volume *v)
+static bool is_write_refused(const struct volume *v)
 {
     char path[PATH_MAX + 300];
     int fd, why;
@@ -107,11 +107,12 @@ static int check_source(const struct volume *v)
         return ocf_fail(OCF_ERR_CONFIGURED, "volume '%s': source '%s' is not a directory", v->name,
                         v->source);
     }
-    return is_refused(v) ? filesystem_fail(v, OCF_ERR_PERM, "write to", v->source) : check_known(v);
+    return is_write_refused(v) ? filesystem_fail(v, OCF_ERR_PERM, "write to", v->source)
+                               : check_storage_identity(v);
 }
 
 /* Mounts the source if necessary, then calls check_source(). The storage may come up later than this host. */
-static int find_source(const struct volume *v)
+static int mount_and_check_source(const struct volume *v)
 {
     struct err e = ERR_INIT;
 
@@ -125,7 +126,7 @@ static int find_source(const struct volume *v)
 static int bind_source(const struct volume *v)
 {
     struct err e = ERR_INIT;
-    int rc = find_source(v);
+    int rc = mount_and_check_source(v);
 
     if (rc != OCF_SUCCESS) {
         return rc;
@@ -142,7 +143,7 @@ static int bind_source(const struct volume *v)
  * retries. */
 static int unmount(const struct volume *v)
 {
-    long until = ocf_now_ms() + LET_GO_MS;
+    long until = ocf_now_ms() + UNMOUNT_RETRY_MS;
     int rc = umount2(v->path, UMOUNT_NOFOLLOW);
 
     if (rc < 0 && errno == EBUSY) {
@@ -156,7 +157,7 @@ static int unmount(const struct volume *v)
 
 /* Whether the mount only works again after a remount: GlusterFS's client crashed, or the NFS handle is
  * stale. */
-static bool is_dead(const struct volume *v)
+static bool is_mount_dead(const struct volume *v)
 {
     struct stat st;
 
@@ -169,18 +170,18 @@ static bool is_dead(const struct volume *v)
  */
 static int keep_or_unmount(const struct volume *v, int *mounted)
 {
-    bool dead = is_dead(v), same = false;
-    int rc = dead ? OCF_SUCCESS : look_at_both(v, &same);
+    bool dead = is_mount_dead(v), same = false;
+    int rc = dead ? OCF_SUCCESS : compare_mount_with_source(v, &same);
 
     if (rc != OCF_SUCCESS || same) {
         return rc != OCF_SUCCESS ? rc : verify_storage(v->source);
     }
-    rc = find_source(v);
+    rc = mount_and_check_source(v);
     if (rc != OCF_SUCCESS) {
         return rc;
     }
     if (!dead && access(v->stamp, F_OK) < 0) {
-        return fail_other(v);
+        return fail_foreign_mount(v);
     }
     if (unmount(v) < 0) {
         bool busy = errno == EBUSY;
@@ -192,11 +193,11 @@ static int keep_or_unmount(const struct volume *v, int *mounted)
                     : filesystem_fail(v, OCF_ERR_GENERIC, "unmount", v->path);
     }
     *mounted = mounts_at(v->path);
-    return *mounted == 0 ? OCF_SUCCESS : fail_other(v);
+    return *mounted == 0 ? OCF_SUCCESS : fail_foreign_mount(v);
 }
 
 /* Checks the mounted volume, then lets VMs on block devices take their lock files on it. */
-static int check_and_join(const struct volume *v)
+static int check_and_join_locks(const struct volume *v)
 {
     int rc = filesystem_check(v);
 
@@ -206,7 +207,7 @@ static int check_and_join(const struct volume *v)
     return rc;
 }
 
-static int start(const struct volume *v)
+static int directory_start(const struct volume *v)
 {
     int mounted = mounts_at(v->path), rc;
 
@@ -219,7 +220,7 @@ static int start(const struct volume *v)
         rc = bind_source(v);
     }
     if (rc == OCF_SUCCESS) {
-        rc = check_and_join(v);
+        rc = check_and_join_locks(v);
         if (rc != OCF_SUCCESS && !mounted) {
             (void)umount2(v->path, UMOUNT_NOFOLLOW); /* a failed start leaves no mount */
         }
@@ -240,18 +241,18 @@ static int check_mounted(const struct volume *v)
     return mounted ? OCF_SUCCESS : OCF_NOT_RUNNING;
 }
 
-static int monitor(const struct volume *v)
+static int directory_monitor(const struct volume *v)
 {
     bool same = true;
-    int rc = *v->source ? look_at_both(v, &same) : OCF_SUCCESS;
+    int rc = *v->source ? compare_mount_with_source(v, &same) : OCF_SUCCESS;
 
     if (rc == OCF_SUCCESS && !same) {
-        return fail_other(v);
+        return fail_foreign_mount(v);
     }
-    return rc == OCF_SUCCESS ? check_and_join(v) : rc;
+    return rc == OCF_SUCCESS ? check_and_join_locks(v) : rc;
 }
 
-static int stop(const struct volume *v)
+static int directory_stop(const struct volume *v)
 {
     int mounted;
 
@@ -268,10 +269,10 @@ static int stop(const struct volume *v)
 const struct volume_driver directory_driver = {
     .type = "directory",
     .late = BOUNDED_KILL,
-    .start = start,
-    .monitor = monitor,
-    .stop = stop,
+    .start = directory_start,
+    .monitor = directory_monitor,
+    .stop = directory_stop,
     .validate = check_source,
-    .mount = find_source,
+    .mount = mount_and_check_source,
     .before_monitor = check_mounted,
 };

@@ -27,14 +27,14 @@
 #include "volume/placeholder_file.h"
 #include "volume/volume.h"
 
-#define OCF_ROOT    "/usr/lib/ocf"
-#define PREFIX      "OCF_RESKEY_"
-#define FILESYSTEM  "ocf:heartbeat:Filesystem"
-#define WORDS_MAX   128
-#define RELEASE_MS  3000 /* udev briefly opens a device that was just released */
-#define RELEASE_TRY 10
-#define NO_SUCH     127 /* exit code from program.c: the agent is not installed */
-#define TIMED_OUT   124 /* from timeout(1) */
+#define OCF_ROOT           "/usr/lib/ocf"
+#define PREFIX             "OCF_RESKEY_"
+#define FILESYSTEM         "ocf:heartbeat:Filesystem"
+#define WORDS_MAX          128
+#define RELEASE_MS         3000 /* udev briefly opens a device that was just released */
+#define RELEASE_TRY        10
+#define EXIT_NOT_INSTALLED 127 /* exit code from program.c: the agent is not installed */
+#define TIMED_OUT          124 /* from timeout(1) */
 
 /* One OCF agent in the volume's chain. Its parameters are links.text[from] up to, but excluding, [to]. */
 struct link {
@@ -42,7 +42,7 @@ struct link {
     unsigned from, to;
 };
 
-struct links {
+struct agent_chain {
     char text[WORDS_MAX][OCF_AGENTS_SIZE / 4];
     struct link link[OCF_AGENTS_MAX];
     unsigned words, n;
@@ -50,7 +50,7 @@ struct links {
 
 /* Parses the volume's list of OCF agents. The cluster already ran ocf_agents_check() when the volume was
  * added. */
-static int read_links(const struct volume *v, struct links *l)
+static int parse_agent_chain(const struct volume *v, struct agent_chain *l)
 {
     const char *at = v->agents;
     struct err e = ERR_INIT;
@@ -75,11 +75,11 @@ static int read_links(const struct volume *v, struct links *l)
                                   v->name);
 }
 
-static int validate(const struct volume *v)
+static int exclusive_validate(const struct volume *v)
 {
-    struct links l;
+    struct agent_chain l;
 
-    return read_links(v, &l);
+    return parse_agent_chain(v, &l);
 }
 
 /* The environment of one OCF agent. */
@@ -132,7 +132,7 @@ static void environment_put(struct environment *env, const char *fmt, ...)
 }
 
 /* Copies this process's environment, replacing SharedVolume's parameters with those of the agent `one`. */
-static void environment_fill(struct environment *env, const struct volume *v, const struct links *l,
+static void environment_fill(struct environment *env, const struct volume *v, const struct agent_chain *l,
                              const struct link *one)
 {
     for (char **own = environ; own != NULL && *own != NULL; own++) {
@@ -153,8 +153,8 @@ static void environment_fill(struct environment *env, const struct volume *v, co
 
 /* Runs one action of an OCF agent, and terminates it after limit_ms unless that is 0. Returns the agent's
  * OCF code, or -1 if it was killed. */
-static int run(const struct volume *v, const struct links *l, const struct link *one, const char *action,
-               long limit_ms, struct err *e)
+static int run_agent(const struct volume *v, const struct agent_chain *l, const struct link *one,
+                     const char *action, long limit_ms, struct err *e)
 {
     const char *provider = one->name + 4, *type = strchr(provider, ':') + 1;
     char program[300], limit[48];
@@ -172,13 +172,13 @@ static int run(const struct volume *v, const struct links *l, const struct link 
     return program_status(limit_ms != 0 ? args : args + 3, env.v, e);
 }
 
-static int fail(const struct volume *v, const struct link *one, const char *action, int code,
-                const struct err *e)
+static int fail_agent(const struct volume *v, const struct link *one, const char *action, int code,
+                      const struct err *e)
 {
     static const char reason[] = "ocf-exit-reason:";
     const char *why = strncmp(e->msg, reason, sizeof reason - 1) == 0 ? e->msg + sizeof reason - 1 : e->msg;
 
-    if (code == NO_SUCH) {
+    if (code == EXIT_NOT_INSTALLED) {
         return ocf_fail(OCF_ERR_INSTALLED, "volume '%s' on %s: agent %s is not installed on this host",
                         v->name, v->node, one->name);
     }
@@ -189,7 +189,7 @@ static int fail(const struct volume *v, const struct link *one, const char *acti
 
 /* Whether the device is neither mounted nor otherwise in use on this host. Waits up to RELEASE_MS for
  * that. */
-static bool is_free(const struct volume *v)
+static bool is_device_released(const struct volume *v)
 {
     long until = ocf_now_ms() + RELEASE_MS;
     int fd;
@@ -204,7 +204,7 @@ static bool is_free(const struct volume *v)
     return fd >= 0 || errno == ENOENT || errno == ENXIO || errno == ENODEV; /* or the device is missing */
 }
 
-static int say_in_use(const struct volume *v)
+static int fail_device_in_use(const struct volume *v)
 {
     return ocf_fail(OCF_ERR_GENERIC,
                     "volume '%s' on %s: the volume's OCF agents are stopped, but device '%s' is still in use "
@@ -214,11 +214,11 @@ static int say_in_use(const struct volume *v)
 
 /* Runs an agent's monitor action with a deadline, which is safe because a monitor changes nothing. An
  * agent that is too slow counts as running. */
-static int monitor_until(const struct volume *v, const struct links *l, const struct link *one, long until,
-                         struct err *e)
+static int monitor_until(const struct volume *v, const struct agent_chain *l, const struct link *one,
+                         long until, struct err *e)
 {
     long ms = until - ocf_now_ms();
-    int code = ms > 0 ? run(v, l, one, "monitor", ms, e) : TIMED_OUT;
+    int code = ms > 0 ? run_agent(v, l, one, "monitor", ms, e) : TIMED_OUT;
 
     if (code != TIMED_OUT && (code != -1 || ocf_now_ms() < until)) {
         return code;
@@ -229,7 +229,7 @@ static int monitor_until(const struct volume *v, const struct links *l, const st
 
 /* Monitors all agents. Returns OCF_NOT_RUNNING only if the volume is completely released on this host. If
  * `until` is 0, the agents have no deadline. */
-static int monitor_links(const struct volume *v, const struct links *l, long until)
+static int monitor_agents(const struct volume *v, const struct agent_chain *l, long until)
 {
     unsigned running = 0;
     struct err e = ERR_INIT;
@@ -237,20 +237,21 @@ static int monitor_links(const struct volume *v, const struct links *l, long unt
 
     for (unsigned i = 0; rc == OCF_SUCCESS && i < l->n; i++) {
         int code = until != 0 ? monitor_until(v, l, &l->link[i], until, &e)
-                              : run(v, l, &l->link[i], "monitor", 0, &e);
+                              : run_agent(v, l, &l->link[i], "monitor", 0, &e);
 
         running += code == OCF_SUCCESS;
-        /* As in Pacemaker, an agent that is not installed counts as stopped. is_free() confirms that
-         * below. */
-        if (code != OCF_SUCCESS && code != OCF_NOT_RUNNING && code != OCF_ERR_INSTALLED && code != NO_SUCH) {
-            rc = fail(v, &l->link[i], "monitor", code, &e);
+        /* As in Pacemaker, an agent that is not installed counts as stopped. is_device_released() confirms
+         * that below. */
+        if (code != OCF_SUCCESS && code != OCF_NOT_RUNNING && code != OCF_ERR_INSTALLED &&
+            code != EXIT_NOT_INSTALLED) {
+            rc = fail_agent(v, &l->link[i], "monitor", code, &e);
         }
     }
     if (rc != OCF_SUCCESS) {
         return rc;
     }
     if (running == 0 && mounts_at(v->path) == 0) {
-        return is_free(v) ? OCF_NOT_RUNNING : say_in_use(v);
+        return is_device_released(v) ? OCF_NOT_RUNNING : fail_device_in_use(v);
     }
     if (running < l->n || mounts_at(v->path) != 1) {
         return ocf_fail(OCF_ERR_GENERIC,
@@ -266,7 +267,7 @@ static int monitor_links(const struct volume *v, const struct links *l, long unt
  * false for other parameters and file system types, which may need fsck, and after any failure. The caller
  * then runs the agent, which reports the error.
  */
-static bool mounts_directly(const struct volume *v, const struct links *l, const struct link *one)
+static bool try_direct_mount(const struct volume *v, const struct agent_chain *l, const struct link *one)
 {
     const char *device = "", *type = "", *options = "defaults";
     AUTO_CLOSE int fd = -1;
@@ -296,20 +297,20 @@ static bool mounts_directly(const struct volume *v, const struct links *l, const
 /* `awaited` means that paused VMs wait for the volume; their migration has already checked this host. */
 static int start_agents(const struct volume *v, bool awaited)
 {
-    struct links l;
+    struct agent_chain l;
     struct err e = ERR_INIT;
-    int rc = read_links(v, &l);
+    int rc = parse_agent_chain(v, &l);
 
     if (rc == OCF_SUCCESS && files_mkdirs(v->path, 0755, &e) != 0) {
         return ocf_fail_err(OCF_ERR_GENERIC, &e);
     }
     for (unsigned i = 0; rc == OCF_SUCCESS && i < l.n; i++) {
         int code = bounded_cancelled() ? -1
-                   : awaited && i == l.n - 1 && mounts_directly(v, &l, &l.link[i])
+                   : awaited && i == l.n - 1 && try_direct_mount(v, &l, &l.link[i])
                        ? OCF_SUCCESS
-                       : run(v, &l, &l.link[i], "start", 0, &e);
+                       : run_agent(v, &l, &l.link[i], "start", 0, &e);
 
-        rc = code == OCF_SUCCESS ? OCF_SUCCESS : fail(v, &l.link[i], "start", code, &e);
+        rc = code == OCF_SUCCESS ? OCF_SUCCESS : fail_agent(v, &l.link[i], "start", code, &e);
     }
     if (rc == OCF_SUCCESS && mounts_at(v->path) != 1) {
         rc = ocf_fail(OCF_ERR_CONFIGURED,
@@ -322,14 +323,14 @@ static int start_agents(const struct volume *v, bool awaited)
 
 /* Stops the agents in reverse order. After a failure, continues only if the volume is unmounted. Reports
  * the first agent that failed, because a lower layer may still hold the disk. */
-static int stop_links(const struct volume *v, const struct links *l, const struct link **failed,
-                      struct err *e)
+static int stop_agent_chain(const struct volume *v, const struct agent_chain *l, const struct link **failed,
+                            struct err *e)
 {
     int code = OCF_SUCCESS;
 
     for (unsigned i = l->n; i > 0 && (*failed == NULL || mounts_at(v->path) == 0); i--) {
         struct err why = ERR_INIT;
-        int one = run(v, l, &l->link[i - 1], "stop", 0, &why);
+        int one = run_agent(v, l, &l->link[i - 1], "stop", 0, &why);
 
         if (one != OCF_SUCCESS && *failed == NULL) {
             *failed = &l->link[i - 1];
@@ -345,34 +346,36 @@ static int stop_links(const struct volume *v, const struct links *l, const struc
  * the Filesystem agent's stop and monitor actions take 0.2 s. If this returns false, the agent must run to
  * kill processes or remove further mounts.
  */
-static bool unmounts_directly(const struct volume *v, const struct link *last)
+static bool try_direct_unmount(const struct volume *v, const struct link *last)
 {
     const char *const args[] = {"umount", "--", v->path, NULL};
-    CLEANUP(shared_fini) struct shared s = {.n = 0};
-    const struct shared_mount *own = shared_init(&s, 0, v->path) == RC_OK ? shared_at(&s, v->path) : NULL;
+    CLEANUP(mount_table_fini) struct mount_table s = {.n = 0};
+    const struct mount_table_entry *own =
+        mount_table_init(&s, 0, v->path) == RC_OK ? mount_table_at(&s, v->path) : NULL;
 
-    return strcmp(last->name, FILESYSTEM) == 0 && own != NULL && shared_elsewhere(&s, own) == NULL &&
+    return strcmp(last->name, FILESYSTEM) == 0 && own != NULL && mount_table_other_mount(&s, own) == NULL &&
            program_run(args, NULL) == RC_OK && mounts_at(v->path) == 0;
 }
 
 static int stop_agents(const struct volume *v)
 {
     const struct link *failed = NULL;
-    struct links l;
+    struct agent_chain l;
     struct err e = ERR_INIT;
-    int rc = read_links(v, &l), code;
+    int rc = parse_agent_chain(v, &l), code;
 
     if (rc != OCF_SUCCESS) {
         return rc;
     }
-    if (l.n > 0 && unmounts_directly(v, &l.link[l.n - 1])) {
+    if (l.n > 0 && try_direct_unmount(v, &l.link[l.n - 1])) {
         l.n--;
     }
-    code = stop_links(v, &l, &failed, &e);
+    code = stop_agent_chain(v, &l, &failed, &e);
     if (failed != NULL) { /* stop also fails if the agent lacks a program and so started nothing */
-        return mounts_at(v->path) == 0 && is_free(v) ? OCF_SUCCESS : fail(v, failed, "stop", code, &e);
+        return mounts_at(v->path) == 0 && is_device_released(v) ? OCF_SUCCESS
+                                                                : fail_agent(v, failed, "stop", code, &e);
     }
-    rc = monitor_links(v, &l, 0); /* verify the stop: the next node mounts the volume immediately */
+    rc = monitor_agents(v, &l, 0); /* verify the stop: the next node mounts the volume immediately */
     return rc == OCF_NOT_RUNNING ? OCF_SUCCESS
            : rc == OCF_SUCCESS
                ? ocf_fail(
@@ -383,7 +386,7 @@ static int stop_agents(const struct volume *v)
 }
 
 /* Does not clean up after a failure: the cluster stops the volume here before another node starts it. */
-static int start(const struct volume *v)
+static int exclusive_start(const struct volume *v)
 {
     bool awaited = placeholders_remove(v->path); /* D13: the mount would hide the files */
     int rc = start_agents(v, awaited);
@@ -396,22 +399,22 @@ static int start(const struct volume *v)
     return rc;
 }
 
-static int monitor(const struct volume *v)
+static int exclusive_monitor(const struct volume *v)
 {
     /* If the volume is mounted, the write test suffices, so the agents get a deadline. Otherwise wait for
      * them, because only they can confirm that the volume is released (D5). */
     long until = mounts_at(v->path) == 1 ? ocf_now_ms() + ocf_left_ms() / 2 : 0;
-    struct links l;
-    int rc = read_links(v, &l);
+    struct agent_chain l;
+    int rc = parse_agent_chain(v, &l);
 
-    rc = rc == OCF_SUCCESS ? monitor_links(v, &l, until) : rc;
+    rc = rc == OCF_SUCCESS ? monitor_agents(v, &l, until) : rc;
     if (rc == OCF_NOT_RUNNING) {
         (void)placeholders_remove(v->path); /* D13: a crash may have left placeholders */
     }
     return rc == OCF_SUCCESS ? filesystem_check(v) : rc;
 }
 
-static int stop(const struct volume *v)
+static int exclusive_stop(const struct volume *v)
 {
     verify_stopping(v->path);
     return stop_agents(v);
@@ -423,9 +426,9 @@ const struct volume_driver exclusive_driver = {
     /* Killing an OCF agent would leave an unknown state (C3). The agent continues, and holds the volume's
      * lock until it exits. */
     .late = BOUNDED_LEAVE,
-    .start = start,
-    .monitor = monitor,
-    .stop = stop,
-    .validate = validate,
-    .mount = validate,
+    .start = exclusive_start,
+    .monitor = exclusive_monitor,
+    .stop = exclusive_stop,
+    .validate = exclusive_validate,
+    .mount = exclusive_validate,
 };

@@ -15,10 +15,10 @@
 #include "volume/driver.h"
 #include "volume/server.h"
 
-#define LOOK_MS 5000
+#define CONNECT_TIMEOUT_MS 5000
 
 /* Returns true if at least one Ceph monitor responds. Otherwise `why` has the reason. */
-static bool any_monitor(long ms, char why[256])
+static bool any_ceph_monitor_responds(long ms, char why[256])
 {
     char list[2048], host[256], port[8];
     const char *at = list;
@@ -35,8 +35,8 @@ static bool any_monitor(long ms, char why[256])
     while (ceph_monitor_next(&at, host, port)) {
         long left = until - ocf_now_ms();
 
-        if (server_answers(host, port[0] != '\0' ? port : "3300", NULL, left / 2, why) ||
-            (port[0] == '\0' && server_answers(host, "6789", NULL, left / 2, why))) {
+        if (server_responds(host, port[0] != '\0' ? port : "3300", NULL, left / 2, why) ||
+            (port[0] == '\0' && server_responds(host, "6789", NULL, left / 2, why))) {
             return true;
         }
     }
@@ -56,14 +56,14 @@ static int verify_ceph(void)
     return verify_storage_id(id);
 }
 
-static int monitor(const struct volume *v)
+static int network_monitor(const struct volume *v)
 {
-    long ms = ocf_left_ms() / 2 < LOOK_MS ? ocf_left_ms() / 2 : LOOK_MS;
+    long ms = ocf_left_ms() / 2 < CONNECT_TIMEOUT_MS ? ocf_left_ms() / 2 : CONNECT_TIMEOUT_MS;
     struct net_disk d;
     char why[256] = "";
     bool good;
 
-    if (!net_disk_read(v->location, &d)) {
+    if (!net_disk_parse(v->location, &d)) {
         return ocf_fail(OCF_ERR_CONFIGURED,
                         "volume '%s': invalid parameter 'source' ('%.200s'); " NET_DISK_HELP, v->name,
                         v->location);
@@ -72,8 +72,8 @@ static int monitor(const struct volume *v)
         return OCF_ERR_INSTALLED;
     }
     good = d.host[0] == '\0'
-               ? any_monitor(ms, why)
-               : server_answers(d.host, d.port, strcmp(d.protocol, "nbd") == 0 ? "NBDMAGIC" : NULL, ms, why);
+               ? any_ceph_monitor_responds(ms, why)
+               : server_responds(d.host, d.port, strcmp(d.protocol, "nbd") == 0 ? "NBDMAGIC" : NULL, ms, why);
     return good ? OCF_SUCCESS
                 : ocf_fail(OCF_ERR_INSTALLED, "volume '%s' on %s: cannot reach '%s' from this host: %s",
                            v->name, v->node, v->location, why);
@@ -95,9 +95,9 @@ static int check_secret(const struct volume *v, const char *uuid)
                     v->name, v->node, uuid, e.msg);
 }
 
-static int start(const struct volume *v)
+static int network_start(const struct volume *v)
 {
-    int rc = monitor(v);
+    int rc = network_monitor(v);
 
     return rc == OCF_SUCCESS ? check_secret(v, ocf_get("secret")) : rc;
 }
@@ -106,8 +106,8 @@ const struct volume_driver network_driver = {
     .type = "network",
     .remote = true,
     .late = BOUNDED_KILL,
-    .start = start,
-    .monitor = monitor,
-    .validate = start,
-    .mount = start,
+    .start = network_start,
+    .monitor = network_monitor,
+    .validate = network_start,
+    .mount = network_start,
 };

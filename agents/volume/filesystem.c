@@ -95,7 +95,7 @@ static int write_stamp(const struct volume *v)
     return OCF_SUCCESS;
 }
 
-static int say_space(const struct volume *v)
+static int print_space(const struct volume *v)
 {
     struct statvfs s;
 
@@ -108,7 +108,7 @@ static int say_space(const struct volume *v)
 }
 
 /* Prints the LUNs that a fence device must block to keep this host from the volume (D7). */
-static void say_disks(const struct volume *v)
+static void print_luns(const struct volume *v)
 {
     char luns[240];
     struct stat st;
@@ -125,9 +125,9 @@ int filesystem_check(const struct volume *v)
 
     if (rc == OCF_SUCCESS) {
         ocf_say("latency_ms: %ld", ocf_now_ms() - begin_ms);
-        say_disks(v);
+        print_luns(v);
         verify_advertise();
-        rc = say_space(v);
+        rc = print_space(v);
     }
     return rc;
 }
@@ -142,7 +142,7 @@ int filesystem_check(const struct volume *v)
  * lock. The test runs in both directions. The agent's parameters give the file name and the duration.
  */
 
-static int open_proof(const struct volume *v, int *fd)
+static int open_lock_test_file(const struct volume *v, int *fd)
 {
     char path[PATH_MAX + 128];
     struct statfs fs;
@@ -163,7 +163,7 @@ static int open_proof(const struct volume *v, int *fd)
 }
 
 /* Waits until `ms` have passed, SIGTERM arrives, or standard input is closed (if it is a pipe or socket). */
-static void hold(long ms)
+static void wait_while_holding_lock(long ms)
 {
     long until = ocf_now_ms() + ms;
     struct pollfd in = {STDIN_FILENO, POLLIN, 0};
@@ -182,7 +182,7 @@ static void hold(long ms)
 
 int filesystem_lock_hold(const struct volume *v)
 {
-    int fd = -1, rc = open_proof(v, &fd), got;
+    int fd = -1, rc = open_lock_test_file(v, &fd), got;
     long until = ocf_now_ms() + TAKE_MS;
 
     if (rc != OCF_SUCCESS) {
@@ -198,7 +198,7 @@ int filesystem_lock_hold(const struct volume *v)
     if (got) {
         long wish = ocf_int("hold_ms"), most = ocf_left_ms() - 200;
 
-        hold(wish && wish < most ? wish : most);
+        wait_while_holding_lock(wish && wish < most ? wish : most);
         return imagelock_drop(fd) < 0
                    ? filesystem_fail(v, OCF_ERR_GENERIC, "unlock the test file in", v->path)
                    : OCF_SUCCESS;
@@ -208,7 +208,7 @@ int filesystem_lock_hold(const struct volume *v)
 
 int filesystem_lock_try(const struct volume *v)
 {
-    int fd = -1, rc = open_proof(v, &fd), got;
+    int fd = -1, rc = open_lock_test_file(v, &fd), got;
     const char *want = ocf_get("want");
     long until = ocf_now_ms() + (*want != '\0' ? ocf_int("hold_ms") : 0);
 

@@ -25,7 +25,7 @@ const char *lvm_group_name(const char *path)
 /* ---- parsing LVM reports: one row per object, with fields separated by '|' ---- */
 
 /* Returns the row's next field without surrounding spaces, or "" after the last field. */
-static const char *field(char **row)
+static const char *next_field(char **row)
 {
     char *text = *row != NULL ? strsep(row, "|") : NULL;
     size_t len;
@@ -52,11 +52,12 @@ static char *next_row(char **text)
 }
 
 /* Runs an LVM reporting program (vgs, lvs). `rows` receives its output as a NUL-terminated string. */
-static int report(const char *program, const char *fields, const char *about, struct buf *rows, struct err *e)
+static int run_lvm_report(const char *program, const char *fields, const char *about, struct buf *rows,
+                          struct err *e)
 {
     const char *const args[] = {program, "--noheadings", "--nosuffix", "--units", "b",   "--separator",
                                 "|",     "-o",           fields,       "--",      about, NULL};
-    int rc = program_read(args, rows, e);
+    int rc = program_capture_output(args, rows, e);
 
     buf_u8(rows, 0);
     return rc == RC_OK && rows->failed ? err_set(e, RC_NO_MEMORY, "out of memory") : rc;
@@ -67,19 +68,19 @@ static int report(const char *program, const char *fields, const char *about, st
 int lvm_group_read(const char *name, struct lvm_group *out, struct err *e)
 {
     CLEANUP(buf_fini) struct buf rows = BUF_INIT;
-    int rc = report("vgs", "vg_size,vg_free,autoactivation,pv_name,vg_uuid", name, &rows, e);
+    int rc = run_lvm_report("vgs", "vg_size,vg_free,autoactivation,pv_name,vg_uuid", name, &rows, e);
     char *text = (char *)rows.data, *row;
 
     *out = (struct lvm_group){.disks = BUF_INIT};
     while (rc == RC_OK && (row = next_row(&text)) != NULL) {
         const char *disk;
 
-        out->size_bytes = strtoull(field(&row), NULL, 10);
-        out->free_bytes = strtoull(field(&row), NULL, 10);
-        out->by_itself = *field(&row) != '\0';
-        disk = field(&row);
+        out->size_bytes = strtoull(next_field(&row), NULL, 10);
+        out->free_bytes = strtoull(next_field(&row), NULL, 10);
+        out->by_itself = *next_field(&row) != '\0';
+        disk = next_field(&row);
         buf_raw(&out->disks, disk, strlen(disk) + 1);
-        (void)snprintf(out->uuid, sizeof out->uuid, "%s", field(&row));
+        (void)snprintf(out->uuid, sizeof out->uuid, "%s", next_field(&row));
     }
     if (rc == RC_OK && out->disks.len == 0) {
         rc = err_set(e, RC_FAILED, "'vgs' returned no data for volume group '%s'", name);
@@ -97,9 +98,9 @@ const char *lvm_group_activation(const char *name)
     CLEANUP(buf_fini) struct buf rows = BUF_INIT;
     bool shared = false;
 
-    if (report("vgs", "vg_lock_type", name, &rows, NULL) == RC_OK) {
+    if (run_lvm_report("vgs", "vg_lock_type", name, &rows, NULL) == RC_OK) {
         char *text = (char *)rows.data, *row = next_row(&text);
-        const char *type = field(&row);
+        const char *type = next_field(&row);
 
         shared = strcmp(type, "sanlock") == 0 || strcmp(type, "dlm") == 0 || strcmp(type, "idm") == 0;
     }
@@ -141,10 +142,10 @@ static bool add_disks(struct disks *d, const char *sys, char *parts)
 
 /* Combines the volume's UUID with its disks' IDs, because hosts installed from one image have identical
  * LVM UUIDs. */
-static bool name_all(struct disks *d, const char *uuid, char out[DISK_ID_SIZE])
+static bool format_volume_id(struct disks *d, const char *uuid, char out[DISK_ID_SIZE])
 {
     (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
-    return disk_id_add(out, d->id, d->n, sizeof d->id[0]);
+    return disk_id_append_sorted(out, d->id, d->n, sizeof d->id[0]);
 }
 
 int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struct err *e)
@@ -158,13 +159,13 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
     if (d == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    rc = report("lvs", "lv_uuid,lv_attr,devices", path, &rows, e);
+    rc = run_lvm_report("lvs", "lv_uuid,lv_attr,devices", path, &rows, e);
     text = (char *)rows.data;
     while (rc == RC_OK && (row = next_row(&text)) != NULL) { /* one row per segment */
         const char *attributes;
 
-        (void)snprintf(uuid, sizeof uuid, "%s", field(&row));
-        attributes = field(&row);
+        (void)snprintf(uuid, sizeof uuid, "%s", next_field(&row));
+        attributes = next_field(&row);
         if (attributes[0] != '-') {
             rc = err_set(e, RC_REFUSED,
                          "cannot be shared, because it is not a plain logical volume (lvs attributes '%s') "
@@ -177,7 +178,7 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
             (void)snprintf(out, DISK_ID_SIZE, "LVM %s", uuid);
         }
     }
-    if (rc == RC_OK && (uuid[0] == '\0' || !name_all(d, uuid, out))) {
+    if (rc == RC_OK && (uuid[0] == '\0' || !format_volume_id(d, uuid, out))) {
         rc = err_set(e, RC_FAILED, "unexpected output from 'lvs' for '%s'", path);
     }
     free(d);
@@ -190,12 +191,12 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
 #define TAG "clusterd-"
 
 /* Returns GROUP/NAME, the form that LVM's programs expect. */
-static const char *name_of(const char *path)
+static const char *lvm_name_of_path(const char *path)
 {
     return path + sizeof DEV - 1;
 }
 
-bool lvm_volume_is(const char *path)
+bool lvm_is_volume_path(const char *path)
 {
     char group[PATH_MAX];
     const char *slash = strrchr(path, '/');
@@ -207,15 +208,15 @@ bool lvm_volume_is(const char *path)
     return lvm_group_name(group) != NULL && slash[1] != '\0';
 }
 
-static void split(const char *path, char group[256], const char **name)
+static void split_volume_path(const char *path, char group[256], const char **name)
 {
-    const char *at = name_of(path), *slash = strchr(at, '/');
+    const char *at = lvm_name_of_path(path), *slash = strchr(at, '/');
 
     (void)snprintf(group, 256, "%.*s", (int)(slash - at), at);
     *name = slash + 1;
 }
 
-static int check_room(const char *group, uint64_t bytes, struct err *e)
+static int check_free_space(const char *group, uint64_t bytes, struct err *e)
 {
     CLEANUP(lvm_group_fini) struct lvm_group g = {0};
     int rc = lvm_group_read(group, &g, e);
@@ -229,16 +230,16 @@ static int check_room(const char *group, uint64_t bytes, struct err *e)
     return rc;
 }
 
-int lvm_volume_make(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e)
+int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e)
 {
     char group[256], size[32], tag[80];
     const char *name;
     int rc;
 
-    split(path, group, &name);
+    split_volume_path(path, group, &name);
     (void)snprintf(size, sizeof size, "%" PRIu64 "k", (bytes + 1023) / 1024);
     (void)snprintf(tag, sizeof tag, TAG "%.40s", vm_uuid);
-    rc = check_room(group, bytes, e);
+    rc = check_free_space(group, bytes, e);
     if (rc == RC_OK) {
         /* A full copy overwrites the volume, so skip zeroing and the prompt about old signatures. */
         const char *const args[] = {"lvcreate",
@@ -269,14 +270,15 @@ int lvm_volume_make(const char *path, const char *vm_uuid, uint64_t bytes, struc
 }
 
 /* Finds out whether the logical volume exists (*there), has this VM's tag (*ours) and is open (*open). */
-static int look(const char *path, const char *vm_uuid, bool *there, bool *ours, bool *open, struct err *e)
+static int query_volume(const char *path, const char *vm_uuid, bool *there, bool *ours, bool *open,
+                        struct err *e)
 {
     char group[256], select[300], tag[80];
     CLEANUP(buf_fini) struct buf said = BUF_INIT;
     const char *name, *text;
     int rc;
 
-    split(path, group, &name);
+    split_volume_path(path, group, &name);
     (void)snprintf(select, sizeof select, "lv_name=\"%.200s\"", name);
     (void)snprintf(tag, sizeof tag, TAG "%.40s", vm_uuid);
     {
@@ -284,7 +286,7 @@ static int look(const char *path, const char *vm_uuid, bool *there, bool *ours, 
                                     "--select", select,         "--", group,
                                     NULL};
 
-        rc = program_read(args, &said, e);
+        rc = program_capture_output(args, &said, e);
     }
     buf_u8(&said, 0);
     text = rc == RC_OK && !said.failed ? (const char *)said.data : "";
@@ -296,11 +298,11 @@ static int look(const char *path, const char *vm_uuid, bool *there, bool *ours, 
 
 int lvm_volume_activate(const char *path, bool active, struct err *e)
 {
-    const char *args[] = {"lvchange", "--activate", "n", name_of(path), NULL}, *name;
+    const char *args[] = {"lvchange", "--activate", "n", lvm_name_of_path(path), NULL}, *name;
     char group[256];
 
     if (active) {
-        split(path, group, &name);
+        split_volume_path(path, group, &name);
         args[2] = lvm_group_activation(group);
     }
     return program_run(args, e);
@@ -308,9 +310,9 @@ int lvm_volume_activate(const char *path, bool active, struct err *e)
 
 int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e)
 {
-    const char *const args[] = {"lvremove", "--yes", "--", name_of(path), NULL};
+    const char *const args[] = {"lvremove", "--yes", "--", lvm_name_of_path(path), NULL};
     bool there, ours, open;
-    int rc = look(path, vm_uuid, &there, &ours, &open, e);
+    int rc = query_volume(path, vm_uuid, &there, &ours, &open, e);
 
     if (rc != RC_OK || !there) {
         return rc;
@@ -321,7 +323,7 @@ int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e)
     if (!ours) {
         (void)lvm_volume_activate(path, false, NULL); /* the VM no longer uses the volume here */
         (void)err_set(e, RC_REFUSED, "the cluster does not delete a logical volume that it did not create");
-        err_hint(e, "when you no longer need the logical volume, run: lvremove %s", name_of(path));
+        err_hint(e, "when you no longer need the logical volume, run: lvremove %s", lvm_name_of_path(path));
         return RC_REFUSED;
     }
     return program_run(args, e);

@@ -52,10 +52,10 @@ int lvm_disk_id(const char *sys, const char *path, char out[DISK_ID_SIZE], struc
  */
 
 /* Whether the path has the form /dev/GROUP/NAME. The volume need not exist or be active. */
-bool lvm_volume_is(const char *path);
+bool lvm_is_volume_path(const char *path);
 /* Creates an inactive logical volume of `bytes`, rounded up to whole extents. Returns RC_OK, RC_REFUSED if
  * the group lacks free space, or LVM's error, for example if the name is in use. */
-int lvm_volume_make(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e);
+int lvm_volume_create(const char *path, const char *vm_uuid, uint64_t bytes, struct err *e);
 /* Removes a logical volume. Returns RC_OK also if it does not exist, RC_REFUSED if it was not created for
  * this VM, or RC_BUSY if it is open on this host. */
 int lvm_volume_remove(const char *path, const char *vm_uuid, struct err *e);

@@ -9,7 +9,7 @@
 #include "common/cleanup.h"
 #include "volume/mounts.h"
 
-bool placeholder_is(const struct stat *st)
+bool is_placeholder(const struct stat *st)
 {
     return S_ISREG(st->st_mode) && (st->st_mode & ~(mode_t)(S_IFMT | S_IWUSR)) == (S_ISVTX | 0444);
 }
@@ -24,7 +24,7 @@ bool placeholder_is_open(pid_t pid)
     (void)snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
     dir = opendir(path);
     while (dir != NULL && (de = readdir(dir)) != NULL) {
-        if (fstatat(dirfd(dir), de->d_name, &st, 0) == 0 && placeholder_is(&st)) {
+        if (fstatat(dirfd(dir), de->d_name, &st, 0) == 0 && is_placeholder(&st)) {
             return true;
         }
     }
@@ -61,7 +61,7 @@ static bool remove_below(int fd)
             fstatat(fd, de->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0) {
             continue;
         }
-        if (placeholder_is(&st)) {
+        if (is_placeholder(&st)) {
             (void)unlinkat(fd, de->d_name, 0);
             found = true;
         } else if (S_ISDIR(st.st_mode) && st.st_dev == root.st_dev) {

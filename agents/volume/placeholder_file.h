@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 
-bool placeholder_is(const struct stat *st);
+bool is_placeholder(const struct stat *st);
 /* Whether the process has a placeholder open. */
 bool placeholder_is_open(pid_t pid);
 /*

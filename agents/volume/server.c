@@ -11,7 +11,7 @@
 #include "base/ocf.h"
 #include "common/cleanup.h"
 
-static bool await(int fd, short events, long until)
+static bool poll_until(int fd, short events, long until)
 {
     struct pollfd p = {fd, events, 0};
     long left = until - ocf_now_ms();
@@ -24,7 +24,7 @@ static bool await(int fd, short events, long until)
 }
 
 /* Connects before the deadline `until`. Returns the socket, or -1 with errno set. */
-static int dial(const struct addrinfo *to, long until)
+static int connect_until(const struct addrinfo *to, long until)
 {
     int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error = 0;
     socklen_t size = sizeof error;
@@ -33,7 +33,7 @@ static int dial(const struct addrinfo *to, long until)
         return -1;
     }
     if (connect(fd, to->ai_addr, to->ai_addrlen) < 0 &&
-        (errno != EINPROGRESS || !await(fd, POLLOUT, until) ||
+        (errno != EINPROGRESS || !poll_until(fd, POLLOUT, until) ||
          getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) < 0 || error != 0)) {
         error = error != 0 ? error : errno;
         (void)close(fd);
@@ -44,13 +44,13 @@ static int dial(const struct addrinfo *to, long until)
 }
 
 /* Whether the server sends the expected greeting, which may arrive in several parts. */
-static bool greets(int fd, const char *greeting, long until, char why[256])
+static bool receive_greeting(int fd, const char *greeting, long until, char why[256])
 {
     size_t len = strlen(greeting), have = 0;
     char said[64];
 
     while (have < len) {
-        ssize_t n = await(fd, POLLIN, until) ? read(fd, said + have, len - have) : -1;
+        ssize_t n = poll_until(fd, POLLIN, until) ? read(fd, said + have, len - have) : -1;
 
         if (n <= 0) {
             (void)snprintf(why, 256,
@@ -67,7 +67,7 @@ static bool greets(int fd, const char *greeting, long until, char why[256])
     return true;
 }
 
-bool server_answers(const char *host, const char *port, const char *greeting, long ms, char why[256])
+bool server_responds(const char *host, const char *port, const char *greeting, long ms, char why[256])
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG}, *all = NULL;
     long until = ocf_now_ms() + ms;
@@ -79,14 +79,14 @@ bool server_answers(const char *host, const char *port, const char *greeting, lo
         return false;
     }
     for (const struct addrinfo *to = all; to != NULL && fd < 0; to = to->ai_next) {
-        fd = dial(to, until);
+        fd = connect_until(to, until);
     }
     (void)snprintf(why, 256, "%s", strerror(errno));
     freeaddrinfo(all);
     if (fd < 0) {
         return false;
     }
-    return greeting == NULL || greets(fd, greeting, until, why);
+    return greeting == NULL || receive_greeting(fd, greeting, until, why);
 }
 
 /* ---- Ceph's configuration file ---- */
@@ -135,7 +135,7 @@ bool ceph_fsid(const char *conf, char *out, size_t size)
     return read_option(conf, "fsid", out, size);
 }
 
-bool ceph_cluster(const char *conf, char *out, size_t size)
+bool ceph_cluster_id(const char *conf, char *out, size_t size)
 {
     return ceph_fsid(conf, out, size) || ceph_monitors(conf, out, size);
 }

@@ -10,7 +10,7 @@
  * first, or NULL. Returns false, with the reason in `why`, if the server does not respond or sends other
  * text.
  */
-bool server_answers(const char *host, const char *port, const char *greeting, long ms, char why[256]);
+bool server_responds(const char *host, const char *port, const char *greeting, long ms, char why[256]);
 
 /* ---- Ceph's configuration file ---- */
 
@@ -18,7 +18,7 @@ bool server_answers(const char *host, const char *port, const char *greeting, lo
 
 /* Writes an ID of the Ceph cluster: its fsid, or else its list of monitors. Returns false if the file has
  * neither. */
-bool ceph_cluster(const char *conf, char *out, size_t size);
+bool ceph_cluster_id(const char *conf, char *out, size_t size);
 /* Reads the option fsid. Returns false if it is not set. */
 bool ceph_fsid(const char *conf, char *out, size_t size);
 /* Reads the option mon_host, the list of monitors. Returns false if it is not set. */

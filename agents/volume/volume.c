@@ -13,11 +13,11 @@
 #include "common/rc.h"
 #include "volume/mounts.h"
 
-#define FOLDER_MODE 0711
+#define DIRECTORY_MODE 0711
 
 /* Whether a relative path escapes from its starting directory. libvirt writes "web1/../base" for an image
  * whose backing file is "../base". */
-static bool leaves(const char *path)
+static bool path_escapes(const char *path)
 {
     int depth = 0;
 
@@ -39,7 +39,7 @@ bool volume_of(const char *path, char out[PATH_MAX])
     const char *end =
         strncmp(path, volumes, len) == 0 && path[len] == '/' ? strchr(path + len + 1, '/') : NULL;
 
-    return end != NULL && end > path + len + 1 && !leaves(end) &&
+    return end != NULL && end > path + len + 1 && !path_escapes(end) &&
            snprintf(out, PATH_MAX, "%.*s", (int)(end - path), path) < PATH_MAX;
 }
 
@@ -59,7 +59,7 @@ int volume_check_space(const char *path, unsigned long long need, unsigned long 
     return *available >= need + VOLUME_RESERVE ? RC_OK : RC_REFUSED;
 }
 
-int volume_make_folders(const char *path, struct err *e)
+int volume_make_parent_dirs(const char *path, struct err *e)
 {
     char volume[PATH_MAX], folder[PATH_MAX];
     int rc;
@@ -68,7 +68,7 @@ int volume_make_folders(const char *path, struct err *e)
     if (access(folder, F_OK) == 0) {
         return RC_OK;
     }
-    rc = files_mkdirs(folder, FOLDER_MODE, e);
+    rc = files_mkdirs(folder, DIRECTORY_MODE, e);
     while (rc == RC_OK && volume_of(folder, volume)) {
         rc = files_sync_folder(folder, e);
         *strrchr(folder, '/') = '\0';
@@ -76,7 +76,7 @@ int volume_make_folders(const char *path, struct err *e)
     return rc;
 }
 
-void volume_drop_folders(const char *path)
+void volume_remove_empty_dirs(const char *path)
 {
     char volume[PATH_MAX], folder[PATH_MAX];
 
@@ -93,7 +93,7 @@ void volume_drop_folders(const char *path)
 /* ---- finding a file's volume through the mount table ---- */
 
 /* Terminates and unescapes the line's next field in place. Returns NULL after the last field. */
-static char *field(char **at)
+static char *next_mountinfo_field(char **at)
 {
     char *begin = *at, *end = begin != NULL ? strpbrk(begin, " \n") : NULL;
 
@@ -106,27 +106,27 @@ static char *field(char **at)
 }
 
 /* Parses one mountinfo line: "36 35 98:0 /root /point options ... - type ..." */
-static bool parse_line(char *line, struct shared_mount *m)
+static bool parse_line(char *line, struct mount_table_entry *m)
 {
-    const char *id = field(&line), *parent = field(&line), *word;
+    const char *id = next_mountinfo_field(&line), *parent = next_mountinfo_field(&line), *word;
 
-    m->dev = field(&line);
-    m->root = field(&line);
-    m->point = field(&line);
+    m->dev = next_mountinfo_field(&line);
+    m->root = next_mountinfo_field(&line);
+    m->point = next_mountinfo_field(&line);
     do { /* optional fields end with a dash */
-        word = field(&line);
+        word = next_mountinfo_field(&line);
     } while (word != NULL && strcmp(word, "-") != 0);
-    word = field(&line);
+    word = next_mountinfo_field(&line);
     m->type = word != NULL ? word : "";
     m->id = id != NULL ? (int)strtol(id, NULL, 10) : 0;
     return parent != NULL && m->dev != NULL && m->root != NULL && m->point != NULL;
 }
 
-int shared_parse(struct shared *s, const char *mountinfo, const char *volume_dir)
+int mount_table_parse(struct mount_table *s, const char *mountinfo, const char *volume_dir)
 {
     size_t lines = 1;
 
-    *s = (struct shared){.text = strdup(mountinfo)};
+    *s = (struct mount_table){.text = strdup(mountinfo)};
     for (const char *p = mountinfo; *p; p++) {
         lines += *p == '\n';
     }
@@ -145,26 +145,26 @@ int shared_parse(struct shared *s, const char *mountinfo, const char *volume_dir
     return RC_OK;
 }
 
-int shared_init(struct shared *s, int pid, const char *volume_dir)
+int mount_table_init(struct mount_table *s, int pid, const char *volume_dir)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[64];
     int rc;
 
-    *s = (struct shared){.n = 0};
+    *s = (struct mount_table){.n = 0};
     (void)snprintf(path, sizeof path, pid > 0 ? "/proc/%d/mountinfo" : "/proc/self/mountinfo", pid);
     rc = mounts_read(path, &b);
-    return rc == RC_OK ? shared_parse(s, (const char *)b.data, volume_dir) : rc;
+    return rc == RC_OK ? mount_table_parse(s, (const char *)b.data, volume_dir) : rc;
 }
 
-void shared_fini(struct shared *s)
+void mount_table_fini(struct mount_table *s)
 {
     free(s->text);
     free(s->mount);
-    *s = (struct shared){.n = 0};
+    *s = (struct mount_table){.n = 0};
 }
 
-const struct shared_mount *shared_at(const struct shared *s, const char *path)
+const struct mount_table_entry *mount_table_at(const struct mount_table *s, const char *path)
 {
     char real[PATH_MAX];
 
@@ -177,7 +177,8 @@ const struct shared_mount *shared_at(const struct shared *s, const char *path)
     return NULL;
 }
 
-const struct shared_mount *shared_elsewhere(const struct shared *s, const struct shared_mount *m)
+const struct mount_table_entry *mount_table_other_mount(const struct mount_table *s,
+                                                        const struct mount_table_entry *m)
 {
     for (size_t i = 0; i < s->n; i++) {
         if (strcmp(s->mount[i].dev, m->dev) == 0 && strcmp(s->mount[i].point, m->point) != 0) {
@@ -188,7 +189,7 @@ const struct shared_mount *shared_elsewhere(const struct shared *s, const struct
 }
 
 /* Returns the part of `path` below `folder`: "" if both are equal, NULL if the path is outside. */
-static const char *rest(const char *path, const char *folder)
+static const char *path_below(const char *path, const char *folder)
 {
     size_t n = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
 
@@ -197,12 +198,12 @@ static const char *rest(const char *path, const char *folder)
 
 /* Returns the mount that contains a path: the one with the longest mount point, and among those the
  * topmost. */
-static const struct shared_mount *mount_of(const struct shared *s, const char *path)
+static const struct mount_table_entry *mount_of(const struct mount_table *s, const char *path)
 {
-    const struct shared_mount *found = NULL;
+    const struct mount_table_entry *found = NULL;
 
     for (size_t i = 0; i < s->n; i++) {
-        if (rest(path, s->mount[i].point) != NULL &&
+        if (path_below(path, s->mount[i].point) != NULL &&
             (found == NULL || strlen(s->mount[i].point) >= strlen(found->point))) {
             found = &s->mount[i];
         }
@@ -210,18 +211,18 @@ static const struct shared_mount *mount_of(const struct shared *s, const char *p
     return found;
 }
 
-bool shared_has(const struct shared *s, const char *path, char place[PATH_MAX])
+bool mount_table_on_volume(const struct mount_table *s, const char *path, char place[PATH_MAX])
 {
-    const struct shared_mount *m = mount_of(s, path);
+    const struct mount_table_entry *m = mount_of(s, path);
     char inner[PATH_MAX];
 
     if (m == NULL || snprintf(inner, sizeof inner, "%s%s", strcmp(m->root, "/") == 0 ? "" : m->root,
-                              rest(path, m->point)) >= (int)sizeof inner) {
+                              path_below(path, m->point)) >= (int)sizeof inner) {
         return false;
     }
     for (size_t i = s->n; i-- > 0;) {
-        const struct shared_mount *v = &s->mount[i];
-        const char *name = rest(v->point, s->volumes), *below = rest(inner, v->root);
+        const struct mount_table_entry *v = &s->mount[i];
+        const char *name = path_below(v->point, s->volumes), *below = path_below(inner, v->root);
 
         if (name != NULL && name[0] == '/' && strchr(name + 1, '/') == NULL && strcmp(v->dev, m->dev) == 0 &&
             below != NULL) {

@@ -21,12 +21,12 @@ bool volume_is_mounted(const char *volume);
  */
 int volume_check_space(const char *path, unsigned long long need, unsigned long long *available);
 /* Durably creates the parent directories of a new file. */
-int volume_make_folders(const char *path, struct err *e);
+int volume_make_parent_dirs(const char *path, struct err *e);
 /*
  * After the file `path` was deleted, removes its empty parent directories. Never removes a volume's root
  * or clusterd's own directories.
  */
-void volume_drop_folders(const char *path);
+void volume_remove_empty_dirs(const char *path);
 
 /* ---- finding a file's volume through the mount table ---- */
 
@@ -37,9 +37,9 @@ void volume_drop_folders(const char *path);
  */
 
 /* The mounts of a process, as its mountinfo shows them. */
-struct shared {
+struct mount_table {
     char *text; /* owned */
-    struct shared_mount {
+    struct mount_table_entry {
         int id;
         const char *dev, *root, *point; /* device ("8:1"), mounted subtree, mount point */
         const char *type;               /* "ext4"; "" if unknown */
@@ -49,20 +49,21 @@ struct shared {
 };
 
 /* Reads /proc/PID/mountinfo; pid 0 means this process. Returns 0, RC_IO or RC_NO_MEMORY. Always call
- * shared_fini() afterwards. */
-int shared_init(struct shared *s, int pid, const char *volume_dir);
-/* Like shared_init(), but parses the given mountinfo text. */
-int shared_parse(struct shared *s, const char *mountinfo, const char *volume_dir);
-void shared_fini(struct shared *s);
+ * mount_table_fini() afterwards. */
+int mount_table_init(struct mount_table *s, int pid, const char *volume_dir);
+/* Like mount_table_init(), but parses the given mountinfo text. */
+int mount_table_parse(struct mount_table *s, const char *mountinfo, const char *volume_dir);
+void mount_table_fini(struct mount_table *s);
 /* Returns the topmost mount at exactly this path, or NULL. */
-const struct shared_mount *shared_at(const struct shared *s, const char *path);
+const struct mount_table_entry *mount_table_at(const struct mount_table *s, const char *path);
 /* Returns a mount of the same file system as `m` at another path, or NULL. */
-const struct shared_mount *shared_elsewhere(const struct shared *s, const struct shared_mount *m);
+const struct mount_table_entry *mount_table_other_mount(const struct mount_table *s,
+                                                        const struct mount_table_entry *m);
 
 /*
  * Whether the file is on a volume. `path` must not contain symbolic links. `place`, if not NULL, receives
  * the file's path below VOLUME_DIR/NAME.
  */
-bool shared_has(const struct shared *s, const char *path, char place[PATH_MAX]);
+bool mount_table_on_volume(const struct mount_table *s, const char *path, char place[PATH_MAX]);
 
 #endif

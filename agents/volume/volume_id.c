@@ -255,7 +255,7 @@ bool mount_has_changed(const struct volume_id *v)
 
 /* ---- checks before a VM uses its disks ---- */
 
-static int check(const struct volume_id *v, uint64_t current, struct err *e)
+static int check_volume_identity(const struct volume_id *v, uint64_t current, struct err *e)
 {
     uint64_t nonce;
     int rc;
@@ -287,8 +287,8 @@ int volume_id_check_all(const char *directory, const char *cluster, const char *
 
         (void)snprintf(name, sizeof name, "%.*s", (int)len, at);
         (void)snprintf(root, sizeof root, "%s/%s", directory, name);
-        rc = check(&(struct volume_id){root, cluster, name},
-                   at[len] == '=' ? strtoull(at + len + 1, NULL, 10) : 0, &failure);
+        rc = check_volume_identity(&(struct volume_id){root, cluster, name},
+                                   at[len] == '=' ? strtoull(at + len + 1, NULL, 10) : 0, &failure);
         if (rc != RC_OK) {
             worst = rc;
             *e = failure;

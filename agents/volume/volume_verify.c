@@ -10,7 +10,7 @@
 #define AWAIT_MS 3000 /* GlusterFS caches attributes for 1 s in the kernel, and again in its client */
 #define POLL_MS  100
 
-static struct volume_id volume_at(const char *root)
+static struct volume_id volume_id_at(const char *root)
 {
     return (struct volume_id){root, ocf_get("cluster_id"), ocf_get("name")};
 }
@@ -20,12 +20,12 @@ static bool is_enabled(void)
     return *ocf_get("cluster_id") != '\0';
 }
 
-static bool owner_is(const char *mode)
+static bool owner_mode_is(const char *mode)
 {
     return strcmp(ocf_get("owner"), mode) == 0;
 }
 
-static uint64_t number(const char *name)
+static uint64_t u64_parameter(const char *name)
 {
     return strtoull(ocf_get(name), NULL, 10);
 }
@@ -50,18 +50,18 @@ static int check_owner(const struct volume_id *v)
 
 int verify_storage(const char *root)
 {
-    const struct volume_id v = volume_at(root);
+    const struct volume_id v = volume_id_at(root);
     uint64_t nonce;
 
     if (!is_enabled()) {
         return OCF_SUCCESS;
     }
-    if (owner_is("check")) {
+    if (owner_mode_is("check")) {
         return check_owner(&v);
     }
     /* A failed read does not show that the storage is wrong. The node stays unverified until the action
      * `verify` succeeds. */
-    if (nonce_read(&v, &nonce, NULL) != RC_OK || nonce >= number("nonce")) {
+    if (nonce_read(&v, &nonce, NULL) != RC_OK || nonce >= u64_parameter("nonce")) {
         return OCF_SUCCESS;
     }
     ocf_say("different: yes");
@@ -98,7 +98,7 @@ void verify_advertise(void)
 
 int verify_starting(const char *root)
 {
-    const struct volume_id v = volume_at(root);
+    const struct volume_id v = volume_id_at(root);
     struct err e = ERR_INIT;
 
     if (!is_enabled() || !ocf_bool("hold_arrivals")) {
@@ -110,7 +110,7 @@ int verify_starting(const char *root)
 
 void verify_started(const char *root, bool bound)
 {
-    const struct volume_id v = volume_at(root);
+    const struct volume_id v = volume_id_at(root);
     struct err e = ERR_INIT;
     uint64_t nonce;
 
@@ -120,7 +120,7 @@ void verify_started(const char *root, bool bound)
     if (is_enabled() && bound) {
         mount_remember(&v);
     }
-    if (is_enabled() && (owner_is("check") || owner_is("take")) &&
+    if (is_enabled() && (owner_mode_is("check") || owner_mode_is("take")) &&
         owner_write(&v, ocf_get("cluster"), &e) != RC_OK) {
         ocf_say("note: cannot record this cluster as the owner of volume '%s' yet: %s", v.volume, e.msg);
     }
@@ -128,28 +128,28 @@ void verify_started(const char *root, bool bound)
 
 void verify_stopping(const char *root)
 {
-    const struct volume_id v = volume_at(root);
+    const struct volume_id v = volume_id_at(root);
 
-    if (is_enabled() && owner_is("release")) {
+    if (is_enabled() && owner_mode_is("release")) {
         owner_release(&v);
     }
 }
 
 /* Writes the next nonce. Also writes the owner file, which is missing if an older version added the
  * volume. */
-static int renew(const struct volume_id *v, bool *full, struct err *e)
+static int renew_nonce(const struct volume_id *v, bool *full, struct err *e)
 {
     struct volume_owner owner;
 
     if (owner_read(v, &owner, NULL) == RC_NOT_FOUND) {
         (void)owner_write(v, ocf_get("cluster"), NULL);
     }
-    return nonce_write(v, (unsigned)ocf_int("node_id"), number("write_nonce"), full, e);
+    return nonce_write(v, (unsigned)ocf_int("node_id"), u64_parameter("write_nonce"), full, e);
 }
 
 int verify_nonce(const char *root)
 {
-    const struct volume_id v = volume_at(root);
+    const struct volume_id v = volume_id_at(root);
     long until = ocf_now_ms() + AWAIT_MS;
     struct err e = ERR_INIT;
     uint64_t nonce;
@@ -167,16 +167,16 @@ int verify_nonce(const char *root)
     }
     rc = nonce_read(&v, &nonce, &e);
     /* Never write to an outdated copy, because the new nonce would make it pass as the volume (D9). */
-    if (rc == RC_OK && number("write_nonce") != 0 && nonce >= number("nonce")) {
-        rc = renew(&v, &full, &e);
+    if (rc == RC_OK && u64_parameter("write_nonce") != 0 && nonce >= u64_parameter("nonce")) {
+        rc = renew_nonce(&v, &full, &e);
         rc = rc == RC_OK ? nonce_read(&v, &nonce, &e) : rc;
-        if (rc == RC_OK && !full && nonce < number("write_nonce")) {
+        if (rc == RC_OK && !full && nonce < u64_parameter("write_nonce")) {
             rc = err_set(&e, RC_IO,
                          "the volume's storage lost a write: a test value was written to it, but an older "
                          "value was read back");
         }
     }
-    while (rc == RC_OK && nonce < number("await_nonce") && ocf_now_ms() < until) {
+    while (rc == RC_OK && nonce < u64_parameter("await_nonce") && ocf_now_ms() < until) {
         ocf_sleep_ms(POLL_MS);
         rc = nonce_read(&v, &nonce, &e);
     }

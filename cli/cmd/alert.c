@@ -10,7 +10,7 @@
 #include <time.h>
 
 #define TEST_MS 60000 /* an alert program may run for 30 s */
-#define LOOK_MS 200
+#define POLL_MS 200
 
 static void print_list(struct json_object *document)
 {
@@ -61,7 +61,7 @@ static int run_remove(struct cli *c)
 
 /* Returns the alert named on the command line (owned by the caller), or NULL. Prints the error if the
  * query fails. */
-static struct json_object *look(struct cli *c)
+static struct json_object *fetch_alert(struct cli *c)
 {
     struct json_object *document, *list, *found = NULL;
 
@@ -82,14 +82,14 @@ static struct json_object *look(struct cli *c)
  * first. */
 static int run_test(struct cli *c)
 {
-    const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
+    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     int64_t until = client_now_ms() + TEST_MS;
     AUTO_JSON struct json_object *result = NULL, *document = NULL;
     int rc = query_get(c, "alert test", client_args("alert", c->arg[0], NULL), &result, "test the alert");
     char what[128];
 
     while (rc == 0 && !c->no_wait) {
-        AUTO_JSON struct json_object *o = look(c);
+        AUTO_JSON struct json_object *o = fetch_alert(c);
 
         if (o == NULL) {
             return RC_FAILED;

@@ -64,7 +64,8 @@ static void put_command(struct json_object *o, struct json_object *names, struct
     put_text(o, "command", b.failed ? NULL : (const char *)b.data);
 }
 
-static struct json_object *describe(struct json_object *storage, const struct asked *nodes, unsigned n)
+static struct json_object *describe_storage(struct json_object *storage, const struct asked *nodes,
+                                            unsigned n)
 {
     struct json_object *o = json_object_new_object(), *seen = json_object_new_array(),
                        *missing = json_object_new_array();
@@ -92,7 +93,8 @@ struct json_object *available_merge(const struct asked *nodes, unsigned n, struc
 
     for (unsigned i = 0; i < n; i++) {
         for (size_t k = 0; k < out_length(storage_of(&nodes[i])); k++) {
-            struct json_object *o = describe(json_object_array_get_idx(storage_of(&nodes[i]), k), nodes, n);
+            struct json_object *o =
+                describe_storage(json_object_array_get_idx(storage_of(&nodes[i]), k), nodes, n);
             /* A disk that only one of several nodes sees is a local disk. */
             bool local =
                 strcmp(out_text(o, "kind"), "mount") != 0 && n > 1 && out_length(out_get(o, "seen_on")) < 2;
@@ -147,7 +149,7 @@ static struct json_object *make_request(struct cli *c, struct json_object *volum
 }
 
 /* Warns about each node that did not list its storage. Fails only if no node replied. */
-static int report_silent(struct cli *c, const struct asked *nodes, unsigned n)
+static int report_missing_replies(struct cli *c, const struct asked *nodes, unsigned n)
 {
     unsigned silent = 0;
 
@@ -192,7 +194,7 @@ int available_list(struct cli *c)
                                   .request = request};
     }
     ask_hosts("inspect", nodes, n, INSPECT_MS);
-    rc = report_silent(c, nodes, n);
+    rc = report_missing_replies(c, nodes, n);
     put_json(document, "available", available_merge(nodes, n, volumes));
     if (rc == 0 && !output_document(c, document, NULL)) {
         print_available(out_get(document, "available"));

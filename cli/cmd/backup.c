@@ -16,15 +16,15 @@
 #include "replica/received.h"
 #include "replica/replica_runner.h"
 
-#define WAIT_MS  600000 /* default wait for other operations on the VM; see --timeout */
-#define LOOK_MS  30000
-#define START_MS 120000 /* how long to wait for a starting VM to run */
-#define POLL_MS  1000
+#define WAIT_MS         600000 /* default wait for other operations on the VM; see --timeout */
+#define LIST_TIMEOUT_MS 30000
+#define START_MS        120000 /* how long to wait for a starting VM to run */
+#define POLL_MS         1000
 /* ---- shared helpers ---- */
 
 /* Resolves `dir` to the absolute path of an existing directory. Returns 0, or the code of the printed
  * error. */
-static int find_folder(struct cli *c, const char *dir, char out[PATH_MAX])
+static int resolve_directory(struct cli *c, const char *dir, char out[PATH_MAX])
 {
     struct stat st;
 
@@ -37,7 +37,7 @@ static int find_folder(struct cli *c, const char *dir, char out[PATH_MAX])
     return 0;
 }
 
-static void tell_time(int64_t ms, char out[64])
+static void format_local_time(int64_t ms, char out[64])
 {
     time_t seconds = (time_t)(ms / 1000);
     struct tm tm;
@@ -139,8 +139,8 @@ static struct json_object *make_request(struct cli *c, struct json_object *vm, c
 
 /* Warns if the backup directory is on the system disk or on the VM's own volume. The operator may still
  * use it. */
-static void warn_of_place(struct cli *c, const char *dir, struct json_object *volumes,
-                          struct json_object *disks)
+static void warn_about_backup_location(struct cli *c, const char *dir, struct json_object *volumes,
+                                       struct json_object *disks)
 {
     const char *volume = out_length(disks) > 0 ? out_text(volume_of(volumes, text_at(disks, 0)), "path") : "";
     struct stat at, other;
@@ -155,7 +155,8 @@ static void warn_of_place(struct cli *c, const char *dir, struct json_object *vo
     }
 }
 
-static int refuse(struct cli *c, struct json_object *vm, const char *dir, const struct err *err)
+static int report_backup_failure(struct cli *c, struct json_object *vm, const char *dir,
+                                 const struct err *err)
 {
     char hint[PATH_MAX + 400];
 
@@ -173,14 +174,14 @@ static void print_backup(struct cli *c, struct json_object *result)
 {
     char when[64];
 
-    tell_time(out_int(result, "time_ms"), when);
+    format_local_time(out_int(result, "time_ms"), when);
     printf("%s: backup as of %s complete%s; '%s' on this host holds %lld recovery point%s\n", c->arg[0], when,
            out_bool(result, "quiesced") ? " (file systems quiesced)" : "", out_text(result, "folder"),
            (long long)out_int(result, "points"), out_int(result, "points") == 1 ? "" : "s");
 }
 
 /* Makes one backup attempt. Sets *again if the VM was started meanwhile, so the caller should retry. */
-static int back_up(struct cli *c, struct json_object *volumes, const char *dir, bool *again)
+static int try_backup(struct cli *c, struct json_object *volumes, const char *dir, bool *again)
 {
     AUTO_JSON struct json_object *vm = NULL, *scratch = NULL, *request = NULL, *result = NULL;
     struct err err = ERR_INIT;
@@ -195,13 +196,13 @@ static int back_up(struct cli *c, struct json_object *volumes, const char *dir, 
         return cli_fail(c, &err, "cannot back up VM '%s'", c->arg[0]);
     }
     if (first) {
-        warn_of_place(c, dir, volumes, out_get(vm, "disks"));
+        warn_about_backup_location(c, dir, volumes, out_get(vm, "disks"));
     }
     request = make_request(c, vm, dir, scratch);
-    rc = shown_run(c, "backup", request, is_off(vm) ? is_still_off : NULL, &result, &err);
+    rc = replica_runner_run(c, "backup", request, is_off(vm) ? is_still_off : NULL, &result, &err);
     *again = rc == RC_BUSY && is_off(vm) && !is_still_off(c);
     if (rc != 0 && !*again) {
-        rc = refuse(c, vm, dir, &err);
+        rc = report_backup_failure(c, vm, dir, &err);
     } else if (rc == 0 && !output_document(c, result, "backup")) {
         print_backup(c, result);
     }
@@ -227,11 +228,11 @@ static int run_backup(struct cli *c)
     bool again = false;
     int rc = check_keep(c);
 
-    rc = rc != 0 ? rc : find_folder(c, cli_value(c, "to"), dir);
+    rc = rc != 0 ? rc : resolve_directory(c, cli_value(c, "to"), dir);
     rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
     if (rc == 0) {
         do {
-            rc = back_up(c, out_get(volumes, "volumes"), dir, &again);
+            rc = try_backup(c, out_get(volumes, "volumes"), dir, &again);
             if (again) {
                 cli_note(c, "%s: the VM is starting; the backup continues once it is running", c->arg[0]);
             }
@@ -244,7 +245,8 @@ static int run_backup(struct cli *c)
 
 /* Selects the directory's only backup. Returns 0 and sets *found (borrowed), or the code of the printed
  * error. */
-static int choose(struct cli *c, struct json_object *backups, const char *dir, struct json_object **found)
+static int choose_backup(struct cli *c, struct json_object *backups, const char *dir,
+                         struct json_object **found)
 {
     char hint[PATH_MAX + 100];
 
@@ -279,7 +281,7 @@ static void print_list(struct json_object *backups)
         for (size_t k = 0; k < out_length(points); k++) {
             struct json_object *p = json_object_array_get_idx(points, k);
 
-            tell_time(out_int(p, "time_ms"), when);
+            format_local_time(out_int(p, "time_ms"), when);
             table_cell(t, "%s", out_text(o, "vm"));
             table_cell(t, "%s", when);
             table_cell(t, "%s", out_bool(p, "quiesced") ? "yes" : "no");
@@ -336,7 +338,7 @@ static int find_volume(struct cli *c, struct json_object *volumes, struct json_o
 }
 
 /* Deletes the restored files after the cluster has refused the VM. */
-static void drop_files(struct json_object *files)
+static void delete_restored_files(struct json_object *files)
 {
     for (size_t i = 0; i < out_length(files); i++) {
         (void)unlink(text_at(files, i));
@@ -355,7 +357,7 @@ static int add_vm(struct cli *c, const char *name, bool copy, struct json_object
     }
     rc = arrival_add(c, name, answer, settings);
     if (rc != 0) {
-        drop_files(out_get(answer, "files"));
+        delete_restored_files(out_get(answer, "files"));
     }
     return rc;
 }
@@ -365,7 +367,7 @@ static void print_restore(const char *name, struct json_object *point, bool copy
     struct json_object *said = out_get(answer, "said");
     char when[64];
 
-    tell_time(out_int(point, "time_ms"), when);
+    format_local_time(out_int(point, "time_ms"), when);
     for (size_t i = 0; i < out_length(said); i++) {
         printf("%s: %s\n", name, text_at(said, i));
     }
@@ -377,8 +379,8 @@ static void print_restore(const char *name, struct json_object *point, bool copy
     printf("%s: restored as of %s, not started; to start the VM: clusterctl vm start %s\n", name, when, name);
 }
 
-static int restore(struct cli *c, struct json_object *backup, struct json_object *point,
-                   struct json_object *volume)
+static int restore_from_backup(struct cli *c, struct json_object *backup, struct json_object *point,
+                               struct json_object *volume)
 {
     const char *old = out_text(backup, "vm"),
                *name = cli_value(c, "name") != NULL ? cli_value(c, "name") : old;
@@ -401,7 +403,7 @@ static int restore(struct cli *c, struct json_object *backup, struct json_object
     put_int(request, "point", out_int(point, "point"));
     put_bool(request, "copy", copy);
     put_bool(request, "quiet", c->json || c->xml);
-    rc = shown_run(c, "restore", request, NULL, &answer, &err);
+    rc = replica_runner_run(c, "restore", request, NULL, &answer, &err);
     rc = rc != 0 ? cli_fail(c, &err, "cannot restore VM '%s'", name) : add_vm(c, name, copy, answer);
     if (rc == 0) {
         json_object_object_del(answer, "xml");
@@ -424,13 +426,13 @@ static int run_restore(struct cli *c)
     struct json_object *backup = NULL, *point = NULL, *volume;
     struct err err = ERR_INIT;
     char dir[PATH_MAX];
-    int rc = find_folder(c, c->arg[0], dir);
+    int rc = resolve_directory(c, c->arg[0], dir);
 
     if (rc != 0) {
         return rc;
     }
     request = client_args("dir", dir, NULL);
-    rc = replicas_call("backups", request, LOOK_MS, &found, &err);
+    rc = replicas_call("backups", request, LIST_TIMEOUT_MS, &found, &err);
     rc = rc != 0 ? cli_fail(c, &err, "cannot search for backups") : 0;
     if (rc == 0 && cli_flag(c, "list")) {
         if (!output_document(c, found, NULL)) {
@@ -438,14 +440,14 @@ static int run_restore(struct cli *c)
         }
         return 0;
     }
-    rc = rc != 0 ? rc : choose(c, out_get(found, "backups"), dir, &backup);
+    rc = rc != 0 ? rc : choose_backup(c, out_get(found, "backups"), dir, &backup);
     if (rc == 0) {
         rc = arrival_point(c, backup, "backup", "list the recovery points: clusterctl vm restore DIR --list",
                            &point);
     }
     rc = rc != 0 ? rc : query_get(c, "volume list", NULL, &volumes, "list the volumes");
     rc = rc != 0 ? rc : find_volume(c, out_get(volumes, "volumes"), backup, &volume);
-    return rc != 0 ? rc : restore(c, backup, point, volume);
+    return rc != 0 ? rc : restore_from_backup(c, backup, point, volume);
 }
 
 const struct cli_handler cmd_backup[] = {

@@ -17,7 +17,8 @@ static const char *key_of(const char *member)
     return NULL;
 }
 
-static struct json_object *take_whole(struct json_object *known, const char *name, struct json_object *now)
+static struct json_object *diff_whole_member(struct json_object *known, const char *name,
+                                             struct json_object *now)
 {
     if (json_object_object_get_ex(known, name, NULL) && json_object_equal(get_json(known, name), now)) {
         return NULL;
@@ -28,8 +29,8 @@ static struct json_object *take_whole(struct json_object *known, const char *nam
 
 /* Compares a keyed list with its known state. Returns {"set": […], "gone": […]}, or NULL if nothing
  * changed. */
-static struct json_object *take_list(struct json_object *known, const char *name, struct json_object *now,
-                                     bool some)
+static struct json_object *diff_keyed_list(struct json_object *known, const char *name,
+                                           struct json_object *now, bool some)
 {
     struct json_object *before = json_object_get(get_json(known, name)), *change = NULL;
     AUTO_JSON struct json_object *set = json_object_new_array(), *gone = json_object_new_array();
@@ -62,7 +63,7 @@ static struct json_object *take_list(struct json_object *known, const char *name
     return change;
 }
 
-struct json_object *changes_take(struct json_object *known, struct json_object *status, bool some_vms)
+struct json_object *changes_since_last(struct json_object *known, struct json_object *status, bool some_vms)
 {
     struct json_object *changes = NULL;
 
@@ -70,9 +71,9 @@ struct json_object *changes_take(struct json_object *known, struct json_object *
     {
         const char *name = json_object_iter_peek_name(&it);
         struct json_object *now = json_object_iter_peek_value(&it);
-        struct json_object *change = key_of(name) == NULL
-                                         ? take_whole(known, name, now)
-                                         : take_list(known, name, now, some_vms && strcmp(name, "vms") == 0);
+        struct json_object *change =
+            key_of(name) == NULL ? diff_whole_member(known, name, now)
+                                 : diff_keyed_list(known, name, now, some_vms && strcmp(name, "vms") == 0);
 
         if (change != NULL) {
             changes = changes ? changes : json_object_new_object();

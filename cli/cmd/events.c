@@ -140,7 +140,7 @@ static int run_recoveries(struct cli *c, int64_t since)
         return cli_refuse(c, RC_USAGE, "to filter the output of --recoveries, use --since, --node or --vm",
                           "--recoveries cannot be combined with --follow or --search");
     }
-    document = recoveries_ask(c, since, cli_value(c, "node"), cli_value(c, "vm"), &rc);
+    document = recoveries_fetch(c, since, cli_value(c, "node"), cli_value(c, "vm"), &rc);
     if (document != NULL && !output_document(c, document, NULL)) {
         recoveries_print(document);
     }

@@ -26,7 +26,7 @@ static int64_t now_ms(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-static void moment(int64_t ms, char *out, size_t size)
+static void format_local_time(int64_t ms, char *out, size_t size)
 {
     time_t seconds = (time_t)(ms / 1000);
     struct tm tm;
@@ -38,7 +38,7 @@ static void moment(int64_t ms, char *out, size_t size)
 
 /* Whether the VM's first disk is in this replica directory, which means that an earlier failover added the
  * VM. */
-static bool is_from(struct json_object *vm, const char *folder)
+static bool has_disks_in_replica(struct json_object *vm, const char *folder)
 {
     struct json_object *disks = out_get(vm, "disks");
     const char *disk = out_length(disks) > 0 ? text_at(disks, 0) : NULL;
@@ -55,13 +55,14 @@ struct failover {
     bool vouched;                    /* the operator confirmed that the other site is off */
     struct json_object *back;        /* owned; the replica of a VM whose replication must be reversed */
     struct json_object *names, *ops; /* the VMs being started, and their operations */
-    int64_t still_ms;                /* when the last VM was paused (see struct switched) */
+    int64_t still_ms;                /* when the last VM was paused (see struct switch_handover) */
     int rc;                          /* the first failure */
 };
 
 /* Writes an estimate of the lost data, such as " (12.3 MiB …)", from the primary site's last report.
  * Writes "" unless the newest recovery point is used. */
-static void say_lost(struct json_object *replica, int64_t point_ms, int64_t newest_ms, char *out, size_t size)
+static void format_data_loss(struct json_object *replica, int64_t point_ms, int64_t newest_ms, char *out,
+                             size_t size)
 {
     struct json_object *word = out_get(replica, "last_word");
     int64_t heard = out_int(word, "heard_ms"), since = out_int(word, "since_ms");
@@ -85,7 +86,7 @@ static void say_lost(struct json_object *replica, int64_t point_ms, int64_t newe
 
 /* Shows the data loss, and asks the operator to confirm that the VM is off at the other site. --unplanned
  * counts as that confirmation. */
-static int confirm(struct failover *f, struct json_object *replica, struct json_object *point)
+static int confirm_data_loss(struct failover *f, struct json_object *replica, struct json_object *point)
 {
     struct json_object *points = out_get(replica, "points");
     int64_t newest = out_int(json_object_array_get_idx(points, out_length(points) - 1), "time_ms");
@@ -97,8 +98,8 @@ static int confirm(struct failover *f, struct json_object *replica, struct json_
         (void)snprintf(alive, sizeof alive, " That site was still sending data %s ago and may be up.",
                        duration_text(now_ms() - newest).text);
     }
-    moment(out_int(point, "time_ms"), when, sizeof when);
-    say_lost(replica, out_int(point, "time_ms"), newest, bytes, sizeof bytes);
+    format_local_time(out_int(point, "time_ms"), when, sizeof when);
+    format_data_loss(replica, out_int(point, "time_ms"), newest, bytes, sizeof bytes);
     (void)snprintf(text, sizeof text,
                    "VM '%s' will be recovered at this site with its data as of %s. Data written in the last "
                    "%s is lost%s. The VM must be off at site '%s' and stay off.%s",
@@ -118,12 +119,12 @@ static int confirm(struct failover *f, struct json_object *replica, struct json_
  * Asks the primary site to hand over the VM with all its writes (H1). If that site does not respond, or an
  * older recovery point was chosen, the operator must confirm instead.
  */
-static int agree(struct failover *f, struct json_object *replica, struct json_object *point,
-                 struct switched *got)
+static int request_handover(struct failover *f, struct json_object *replica, struct json_object *point,
+                            struct switch_handover *got)
 {
     int rc;
 
-    *got = (struct switched){0, true, 0};
+    *got = (struct switch_handover){0, true, 0};
     if (strcmp(out_text(replica, "state"), "taken-over") == 0) {
         return 0; /* already agreed in an earlier attempt */
     }
@@ -132,17 +133,17 @@ static int agree(struct failover *f, struct json_object *replica, struct json_ob
         if (rc != 0 || cli_flag(f->c, "dry-run")) {
             return rc;
         }
-        rc = switch_ask(f->c, replica, got);
+        rc = switch_request_vm(f->c, replica, got);
         if (rc != 0 || got->wish != 0) {
             return rc;
         }
         cli_note(f->c, "%s: site '%s' is not responding", out_text(replica, "vm"), out_text(replica, "site"));
     }
-    return confirm(f, replica, point);
+    return confirm_data_loss(f, replica, point);
 }
 
 /* Removes the VM's old definition, left from before another site took the VM over. Keeps the old disks. */
-static int make_room(struct cli *c, const char *name, struct json_object *old)
+static int remove_old_definition(struct cli *c, const char *name, struct json_object *old)
 {
     struct json_object *result = NULL;
     int rc;
@@ -174,7 +175,7 @@ static struct json_object *settings_of(struct json_object *replica, struct json_
 
 /* Ignores signals while `hold` is true, because an interrupt would leave a VM that belongs to this site
  * but runs nowhere. Waiting for the VM's start handles Ctrl-C again (wait.c). */
-static void hold_on(bool hold)
+static void ignore_signals(bool hold)
 {
     static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
 
@@ -195,7 +196,7 @@ static void note_storage(struct cli *c, const char *name, const char *folder)
 
 /* `old` is this cluster's existing VM of the same name, or NULL. */
 static int take_over(struct cli *c, struct json_object *replica, struct json_object *point,
-                     const struct switched *got, struct json_object *old)
+                     const struct switch_handover *got, struct json_object *old)
 {
     AUTO_JSON struct json_object *args = arrival_request(replica, got->wish != 0 ? NULL : point),
                                  *answer = NULL, *settings = NULL;
@@ -205,7 +206,7 @@ static int take_over(struct cli *c, struct json_object *replica, struct json_obj
                                 "use the form OLD=NEW, for example --network br0=lan", args);
     bool taken;
 
-    hold_on(true);
+    ignore_signals(true);
     put_int(args, "wish", got->wish);
     if (rc == 0 && switch_call(c, "take-over", args, &answer, &err) != 0) {
         rc = cli_fail(c, &err, "cannot take over VM '%s'", name);
@@ -214,7 +215,7 @@ static int take_over(struct cli *c, struct json_object *replica, struct json_obj
     if (got->wish != 0) {
         switch_end(c, replica, taken);
     }
-    rc = rc != 0 ? rc : make_room(c, name, old);
+    rc = rc != 0 ? rc : remove_old_definition(c, name, old);
     settings = settings_of(replica, answer, old);
     rc = rc != 0 ? rc : arrival_add(c, name, answer, settings);
     if (rc == 0) {
@@ -224,15 +225,15 @@ static int take_over(struct cli *c, struct json_object *replica, struct json_obj
 }
 
 /* Whether another site has taken this VM over. */
-static bool is_away(struct json_object *vm)
+static bool was_taken_over(struct json_object *vm)
 {
     return strcmp(out_text(out_get(vm, "replica"), "state"), "taken-over") == 0;
 }
 
 /* Refuses if this cluster has a VM of that name, unless another site took that VM over. */
-static int check_old(struct cli *c, const char *name, struct json_object *old)
+static int check_name_conflict(struct cli *c, const char *name, struct json_object *old)
 {
-    if (old == NULL || is_away(old)) {
+    if (old == NULL || was_taken_over(old)) {
         return 0;
     }
     return cli_refuse(
@@ -244,24 +245,24 @@ static int check_old(struct cli *c, const char *name, struct json_object *old)
 }
 
 /* Fails over one VM, so that it belongs to this cluster. Sets *start if the caller should start the VM. */
-static int bring(struct failover *f, const char *name, bool *start)
+static int fail_over_vm(struct failover *f, const char *name, bool *start)
 {
     struct json_object *replica, *point, *old = NULL;
-    struct switched got = {0, true, 0};
+    struct switch_handover got = {0, true, 0};
     struct cli *c = f->c;
     int rc = arrival_find(c, name, &replica, &point);
 
-    hold_on(false);
-    old = rc == 0 ? arrival_show(c, name) : NULL;
-    if (rc == 0 && is_from(old, out_text(replica, "folder")) && is_away(old)) {
+    ignore_signals(false);
+    old = rc == 0 ? arrival_get_vm(c, name) : NULL;
+    if (rc == 0 && has_disks_in_replica(old, out_text(replica, "folder")) && was_taken_over(old)) {
         rc = cli_refuse(c, RC_REFUSED,
                         "wait until the replica's state is 'receiving': clusterctl replica list",
                         "site '%s' has taken over VM '%s' and is not replicating it back to this site yet",
                         out_text(replica, "site"), name);
     }
-    if (rc == 0 && !is_from(old, out_text(replica, "folder"))) {
-        rc = check_old(c, name, old);
-        rc = rc != 0 ? rc : agree(f, replica, point, &got);
+    if (rc == 0 && !has_disks_in_replica(old, out_text(replica, "folder"))) {
+        rc = check_name_conflict(c, name, old);
+        rc = rc != 0 ? rc : request_handover(f, replica, point, &got);
         if (rc == 0 && cli_flag(c, "dry-run")) {
             cli_note(c, "%s: dry run passed; the VM can move to this site", name);
         } else {
@@ -285,7 +286,7 @@ static int bring(struct failover *f, const char *name, bool *start)
 
 /* Reverses the replication. Call this after starting the VM, because replication reads a stopped VM's
  * disks directly. */
-static void reverse(struct failover *f)
+static void reverse_replication(struct failover *f)
 {
     if (f->back != NULL) {
         switch_reverse(f->c, f->back);
@@ -312,7 +313,7 @@ static int begin_start(struct failover *f, const char *name)
     return rc;
 }
 
-static int rank(struct json_object *replica)
+static int priority_rank(struct json_object *replica)
 {
     static const char *const words[] = {"none", "low", "medium", "high"};
     const char *word = out_text(replica, "priority");
@@ -328,21 +329,21 @@ static int rank(struct json_object *replica)
 static int by_priority(const void *a, const void *b)
 {
     struct json_object *x = *(struct json_object *const *)a, *y = *(struct json_object *const *)b;
-    int d = rank(y) - rank(x);
+    int d = priority_rank(y) - priority_rank(x);
 
     return d != 0 ? d : strcmp(out_text(x, "vm"), out_text(y, "vm"));
 }
 
 /* Lists one site's replicas that have not failed over yet, highest priority first. The caller owns *list.
  * Returns 0, or the code of the printed error. */
-static int list_all(struct cli *c, struct json_object **list)
+static int list_site_replicas(struct cli *c, struct json_object **list)
 {
     struct json_object *sites = NULL, *received;
     const char *from = cli_value(c, "from"), *site = NULL;
     int rc = query_get(c, "site list", NULL, &sites, "list the sites");
 
     *list = json_object_new_array();
-    received = rc == 0 ? replicas_look(NULL, out_get(sites, "sites")) : NULL;
+    received = rc == 0 ? replicas_read_volumes(NULL, out_get(sites, "sites")) : NULL;
     for (size_t i = 0; rc == 0 && i < out_length(received); i++) {
         struct json_object *o = json_object_array_get_idx(received, i);
 
@@ -367,19 +368,19 @@ static int list_all(struct cli *c, struct json_object **list)
 
 /* Fails over the VMs one at a time, highest priority first, so that each VM is down only during its own
  * switch. */
-static int bring_all(struct failover *f)
+static int fail_over_site(struct failover *f)
 {
     AUTO_JSON struct json_object *list = NULL;
     struct batch b;
-    int rc = list_all(f->c, &list);
+    int rc = list_site_replicas(f->c, &list);
 
     for (size_t i = 0; rc == 0 && i < out_length(list); i++) {
         const char *name = out_text(json_object_array_get_idx(list, i), "vm");
         bool start = false;
-        int one = bring(f, name, &start);
+        int one = fail_over_vm(f, name, &start);
 
         one = one == 0 && start ? begin_start(f, name) : one;
-        reverse(f);
+        reverse_replication(f);
         f->rc = f->rc != 0 ? f->rc : one;
     }
     if (rc == 0 && out_length(list) == 0) {
@@ -399,15 +400,15 @@ static int bring_all(struct failover *f)
 
 /* Whether restoring the VM's saved memory failed at this site. A VM that only waits for capacity has no
  * error. */
-static bool is_unfit(struct cli *c, const char *name)
+static bool saved_state_failed(struct cli *c, const char *name)
 {
-    AUTO_JSON struct json_object *vm = arrival_show(c, name);
+    AUTO_JSON struct json_object *vm = arrival_get_vm(c, name);
     bool unfit = !out_is_null(vm, "saved_state") && !out_is_null(vm, "error");
 
     return unfit;
 }
 
-static int start(struct failover *f, const char *name)
+static int start_failed_over_vm(struct failover *f, const char *name)
 {
     struct cli *c = f->c;
     int rc = arrival_run(c, "vm start", "start VM", name, false);
@@ -418,7 +419,7 @@ static int start(struct failover *f, const char *name)
     if (rc == 0) {
         cli_note(c, "%s: resumed at this site with its memory; downtime %.1f s", name,
                  (double)(now_ms() - f->still_ms) / 1e3);
-    } else if (is_unfit(c, name)) {
+    } else if (saved_state_failed(c, name)) {
         cli_note(c,
                  "%s: the saved state cannot be restored at this site, so the VM boots as it would after a "
                  "power failure",
@@ -450,14 +451,14 @@ static int run_failover(struct cli *c)
                           c->command->name);
     }
     if (!f.all) {
-        rc = bring(&f, c->arg[0], &starts);
-        rc = rc == 0 && starts ? start(&f, c->arg[0]) : rc;
-        reverse(&f);
+        rc = fail_over_vm(&f, c->arg[0], &starts);
+        rc = rc == 0 && starts ? start_failed_over_vm(&f, c->arg[0]) : rc;
+        reverse_replication(&f);
         return rc;
     }
     f.names = json_object_new_array();
     f.ops = json_object_new_array();
-    rc = bring_all(&f);
+    rc = fail_over_site(&f);
     json_object_put(f.names);
     json_object_put(f.ops);
     return rc;

@@ -68,7 +68,7 @@ static int check(struct cli *c, struct json_object *pairs)
     const char *name = cli_value(c, "agent");
     struct err err = ERR_INIT;
     struct errs wrong = {0}, odd = {0};
-    AUTO_JSON struct json_object *agent = fence_agent_ask(name, &err);
+    AUTO_JSON struct json_object *agent = fence_agent_describe(name, &err);
     int rc = 0;
 
     if (agent != NULL) {

@@ -15,7 +15,7 @@
 
 /* ---- parsing metadata ---- */
 
-static xmlNode *child(xmlNode *of, const char *name)
+static xmlNode *find_child_element(xmlNode *of, const char *name)
 {
     for (xmlNode *n = of != NULL ? of->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, name) == 0) {
@@ -26,7 +26,7 @@ static xmlNode *child(xmlNode *of, const char *name)
 }
 
 /* Stores `text` under `key` with its whitespace collapsed, unless it is empty. Frees `text`. */
-static void add(struct json_object *o, const char *key, xmlChar *text)
+static void put_xml_text(struct json_object *o, const char *key, xmlChar *text)
 {
     char *to = (char *)text;
 
@@ -47,10 +47,10 @@ static void add(struct json_object *o, const char *key, xmlChar *text)
 
 static void add_attribute(struct json_object *o, const char *key, xmlNode *from, const char *name)
 {
-    add(o, key, from != NULL ? xmlGetProp(from, (const xmlChar *)name) : NULL);
+    put_xml_text(o, key, from != NULL ? xmlGetProp(from, (const xmlChar *)name) : NULL);
 }
 
-static bool is_set(xmlNode *from, const char *name)
+static bool attribute_is_true(xmlNode *from, const char *name)
 {
     xmlChar *value = xmlGetProp(from, (const xmlChar *)name);
     bool set = value != NULL && strcmp((const char *)value, "1") == 0;
@@ -62,15 +62,15 @@ static bool is_set(xmlNode *from, const char *name)
 static struct json_object *read_parameter(xmlNode *from)
 {
     struct json_object *o = json_object_new_object(), *choices = json_object_new_array();
-    xmlNode *content = child(from, "content"), *summary = child(from, "shortdesc");
+    xmlNode *content = find_child_element(from, "content"), *summary = find_child_element(from, "shortdesc");
 
     add_attribute(o, "name", from, "name");
-    add(o, "summary", summary != NULL ? xmlNodeGetContent(summary) : NULL);
+    put_xml_text(o, "summary", summary != NULL ? xmlNodeGetContent(summary) : NULL);
     add_attribute(o, "type", content, "type");
     add_attribute(o, "default", content, "default");
     add_attribute(o, "replaces", from, "obsoletes");
-    put_bool(o, "required", is_set(from, "required"));
-    put_bool(o, "deprecated", is_set(from, "deprecated"));
+    put_bool(o, "required", attribute_is_true(from, "required"));
+    put_bool(o, "deprecated", attribute_is_true(from, "deprecated"));
     for (xmlNode *n = content != NULL ? content->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "option") == 0) {
             AUTO_JSON struct json_object *choice = json_object_new_object();
@@ -83,12 +83,13 @@ static struct json_object *read_parameter(xmlNode *from)
     return o;
 }
 
-struct json_object *fence_agent_read(const char *metadata)
+struct json_object *fence_agent_parse(const char *metadata)
 {
     xmlDoc *doc = xmlReadDoc((const xmlChar *)metadata, NULL, NULL,
                              XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-    xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL, *parameters = child(root, "parameters"),
-            *text = child(root, "longdesc");
+    xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL,
+            *parameters = find_child_element(root, "parameters"),
+            *text = find_child_element(root, "longdesc");
     struct json_object *o = NULL, *list;
 
     if (parameters != NULL) {
@@ -96,7 +97,7 @@ struct json_object *fence_agent_read(const char *metadata)
         list = json_object_new_array();
         add_attribute(o, "agent", root, "name");
         add_attribute(o, "summary", root, "shortdesc");
-        add(o, "description", text != NULL ? xmlNodeGetContent(text) : NULL);
+        put_xml_text(o, "description", text != NULL ? xmlNodeGetContent(text) : NULL);
         for (xmlNode *n = parameters->children; n != NULL; n = n->next) {
             if (n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, "parameter") == 0) {
                 append_json(list, read_parameter(n));
@@ -116,7 +117,7 @@ static bool is_ocf(const char *agent)
     return agent != NULL && strncmp(agent, "ocf:", 4) == 0;
 }
 
-static struct json_object *ask(const char *kind, const char *agent, struct err *err)
+static struct json_object *query_local_agents(const char *kind, const char *agent, struct err *err)
 {
     struct asked asked = {.host = "this host", .way = ASK_HERE, .request = client_args("agent", agent, NULL)};
 
@@ -126,12 +127,14 @@ static struct json_object *ask(const char *kind, const char *agent, struct err *
     return asked.result;
 }
 
-struct json_object *fence_agent_ask(const char *agent, struct err *err)
+struct json_object *fence_agent_describe(const char *agent, struct err *err)
 {
-    struct json_object *answer = ask(is_ocf(agent) ? "ocf-agents" : "fence-agents", agent, err), *read = NULL;
+    struct json_object *answer =
+                           query_local_agents(is_ocf(agent) ? "ocf-agents" : "fence-agents", agent, err),
+                       *read = NULL;
 
     if (answer != NULL) {
-        read = fence_agent_read(out_text(answer, "metadata"));
+        read = fence_agent_parse(out_text(answer, "metadata"));
         if (read == NULL) {
             (void)err_set(err, RC_FAILED, "agent '%.63s' returned invalid metadata", agent);
         } else { /* an agent with aliases reports only one of its names */
@@ -142,24 +145,26 @@ struct json_object *fence_agent_ask(const char *agent, struct err *err)
     return read;
 }
 
-static struct json_object *ask_all(const char *kind, struct err *err)
+static struct json_object *list_local_agents(const char *kind, struct err *err)
 {
-    struct json_object *answer = ask(kind, NULL, err), *agents = json_object_get(out_get(answer, "agents"));
+    struct json_object *answer = query_local_agents(kind, NULL, err),
+                       *agents = json_object_get(out_get(answer, "agents"));
 
     json_object_put(answer);
     return agents;
 }
 
-struct json_object *fence_agents_ask(struct err *err)
+struct json_object *fence_agents_list(struct err *err)
 {
-    return ask_all("fence-agents", err);
+    return list_local_agents("fence-agents", err);
 }
 
 bool fence_agent_suggest(const char *agent, struct err *err)
 {
     struct err none = ERR_INIT;
     AUTO_JSON struct json_object *agents =
-        err->rc == RC_NOT_FOUND ? ask_all(is_ocf(agent) ? "ocf-agents" : "fence-agents", &none) : NULL;
+        err->rc == RC_NOT_FOUND ? list_local_agents(is_ocf(agent) ? "ocf-agents" : "fence-agents", &none)
+                                : NULL;
     const char *known[KNOWN_MAX], *near;
     unsigned n = 0;
 
@@ -179,7 +184,7 @@ bool fence_agent_suggest(const char *agent, struct err *err)
 
 /* ---- checking parameters ---- */
 
-static struct json_object *find(struct json_object *parameters, const char *name, size_t len)
+static struct json_object *find_parameter(struct json_object *parameters, const char *name, size_t len)
 {
     for (size_t i = 0; i < out_length(parameters); i++) {
         struct json_object *p = json_object_array_get_idx(parameters, i);
@@ -192,7 +197,8 @@ static struct json_object *find(struct json_object *parameters, const char *name
     return NULL;
 }
 
-static void check_name(struct json_object *agent, const char *name, struct errs *wrong, struct errs *odd)
+static void report_unknown_parameter(struct json_object *agent, const char *name, struct errs *wrong,
+                                     struct errs *odd)
 {
     struct json_object *parameters = out_get(agent, "parameters");
     const char *known[KNOWN_MAX], *near;
@@ -221,12 +227,12 @@ static void check_name(struct json_object *agent, const char *name, struct errs 
     (void)errs_keep(near != NULL ? wrong : odd, RC_USAGE);
 }
 
-static bool is_whole(const char *value)
+static bool is_whole_number(const char *value)
 {
     return value[0] != '\0' && value[strspn(value, "0123456789")] == '\0';
 }
 
-static bool is_truth(const char *value)
+static bool is_boolean_text(const char *value)
 {
     static const char *const words[] = {"1", "0", "yes", "no", "on", "off", "true", "false"};
 
@@ -247,10 +253,10 @@ static int check_value(struct json_object *parameter, const char *key, const cha
     if (out_length(choices) > 0 && !out_has(choices, value)) {
         return err_set(err, RC_USAGE, "parameter %s must be one of: %s", key, out_join(choices));
     }
-    if (strcmp(type, "boolean") == 0 && !is_truth(value)) {
+    if (strcmp(type, "boolean") == 0 && !is_boolean_text(value)) {
         return err_set(err, RC_USAGE, "parameter %s must be 1 or 0", key);
     }
-    if ((strcmp(type, "integer") == 0 || strcmp(type, "second") == 0) && !is_whole(value)) {
+    if ((strcmp(type, "integer") == 0 || strcmp(type, "second") == 0) && !is_whole_number(value)) {
         return err_set(err, RC_USAGE, "parameter %s must be a whole number%s", key,
                        strcmp(type, "second") == 0 ? " of seconds" : "");
     }
@@ -285,12 +291,12 @@ void fence_agent_check(struct json_object *agent, struct json_object *pairs, str
     {
         const char *key = json_object_iter_peek_name(&it),
                    *value = json_object_get_string(json_object_iter_peek_value(&it));
-        struct json_object *parameter = find(parameters, key, strcspn(key, "."));
+        struct json_object *parameter = find_parameter(parameters, key, strcspn(key, "."));
         char name[64];
 
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(key, "."), key);
         if (parameter == NULL) {
-            check_name(agent, name, wrong, odd);
+            report_unknown_parameter(agent, name, wrong, odd);
         } else {
             (void)errs_keep(wrong, check_value(parameter, key, value, errs_next(wrong)));
         }

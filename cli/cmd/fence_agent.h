@@ -9,11 +9,11 @@
  * "required", "default", "choices": […], "replaces", "deprecated"}…]}. Empty texts are omitted. The caller
  * owns the result. Returns NULL if the metadata is invalid.
  */
-struct json_object *fence_agent_read(const char *metadata);
-/* Like fence_agent_read(), for an agent installed on this host. Returns NULL and sets `err` on failure. */
-struct json_object *fence_agent_ask(const char *agent, struct err *err);
+struct json_object *fence_agent_parse(const char *metadata);
+/* Like fence_agent_parse(), for an agent installed on this host. Returns NULL and sets `err` on failure. */
+struct json_object *fence_agent_describe(const char *agent, struct err *err);
 /* Returns the names of the fence agents on this host. Returns NULL and sets `err` on failure. */
-struct json_object *fence_agents_ask(struct err *err);
+struct json_object *fence_agents_list(struct err *err);
 /* Adds a hint to an "agent not found" error: a similar agent name, or the command that lists the agents.
  * Returns true if a similar name exists. */
 bool fence_agent_suggest(const char *agent, struct err *err);

@@ -10,7 +10,7 @@
 static int run_agents(struct cli *c)
 {
     struct err err = ERR_INIT;
-    struct json_object *agents = fence_agents_ask(&err), *document;
+    struct json_object *agents = fence_agents_list(&err), *document;
 
     if (agents == NULL) {
         return cli_fail(c, &err, "cannot list the fence agents");
@@ -30,7 +30,7 @@ static int run_agents(struct cli *c)
 }
 
 /* Whether to hide a parameter: clusterd sets it, it is deprecated, or it only controls the agent's output. */
-static bool is_noise(struct json_object *parameter)
+static bool is_hidden_parameter(struct json_object *parameter)
 {
     static const char *const names[] = {"action",  "debug_file",    "help",   "quiet",
                                         "verbose", "verbose_level", "version"};
@@ -43,7 +43,7 @@ static bool is_noise(struct json_object *parameter)
     return out_bool(parameter, "deprecated");
 }
 
-static const char *values(struct json_object *parameter)
+static const char *allowed_values_text(struct json_object *parameter)
 {
     const char *type = out_text(parameter, "type");
 
@@ -67,9 +67,9 @@ static void print_agent(struct json_object *agent)
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *p = json_object_array_get_idx(list, i);
 
-        if (!is_noise(p)) {
+        if (!is_hidden_parameter(p)) {
             table_cell(t, "%s", out_clean(out_text(p, "name")));
-            table_cell(t, "%s", out_clean(values(p)));
+            table_cell(t, "%s", out_clean(allowed_values_text(p)));
             table_cell(t, "%s", out_bool(p, "required") ? "(required)" : out_clean(out_text(p, "default")));
             table_cell(t, "%s", out_clean(out_text(p, "summary")));
         }
@@ -82,7 +82,7 @@ static void print_agent(struct json_object *agent)
 static int run_describe(struct cli *c)
 {
     struct err err = ERR_INIT;
-    struct json_object *agent = fence_agent_ask(c->arg[0], &err);
+    struct json_object *agent = fence_agent_describe(c->arg[0], &err);
 
     if (agent == NULL) {
         (void)fence_agent_suggest(c->arg[0], &err);

@@ -10,22 +10,22 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static double figure(struct json_object *o, const char *key)
+static double get_double(struct json_object *o, const char *key)
 {
     return json_object_get_double(out_get(o, key));
 }
 
 static struct unit_text rate_of(struct json_object *o, const char *key)
 {
-    return size_text((uint64_t)figure(o, key) * 1024);
+    return size_text((uint64_t)get_double(o, key) * 1024);
 }
 
 static void print_line(const char *label, struct json_object *load)
 {
-    printf("  %-12s %.2f CPUs in use, %.2f vCPUs waiting, %s swapped out", label, figure(load, "cpu"),
-           figure(load, "cpu_ready"), mib_text((uint64_t)figure(load, "swap_mib")).text);
+    printf("  %-12s %.2f CPUs in use, %.2f vCPUs waiting, %s swapped out", label, get_double(load, "cpu"),
+           get_double(load, "cpu_ready"), mib_text((uint64_t)get_double(load, "swap_mib")).text);
     if (!out_is_null(load, "memory_stall")) {
-        printf(", memory stalls %.0f %%", 100 * figure(load, "memory_stall"));
+        printf(", memory stalls %.0f %%", 100 * get_double(load, "memory_stall"));
     }
     printf(", disk %s/s, network %s/s\n", rate_of(load, "disk_kib_s").text,
            rate_of(load, "network_kib_s").text);
@@ -67,15 +67,15 @@ static void print_table(const char *first, struct json_object *rows)
             table_cell(t, "%s", out_text(o, "node"));
         }
         if (out_is_null(o, "cpus")) {
-            table_cell(t, "%.2f", figure(o, "cpu"));
+            table_cell(t, "%.2f", get_double(o, "cpu"));
         } else {
-            table_cell(t, "%.2f of %" PRId64, figure(o, "cpu"), out_int(o, "cpus"));
+            table_cell(t, "%.2f of %" PRId64, get_double(o, "cpu"), out_int(o, "cpus"));
         }
-        table_cell(t, "%.2f", figure(o, "cpu_ready"));
+        table_cell(t, "%.2f", get_double(o, "cpu_ready"));
         if (stalls) {
-            table_cell(t, "%.0f %%", 100 * figure(o, "memory_stall"));
+            table_cell(t, "%.0f %%", 100 * get_double(o, "memory_stall"));
         }
-        table_cell(t, "%s", mib_text((uint64_t)figure(o, "swap_mib")).text);
+        table_cell(t, "%s", mib_text((uint64_t)get_double(o, "swap_mib")).text);
         table_cell(t, "%s/s", rate_of(o, "disk_kib_s").text);
         table_cell(t, "%s/s", rate_of(o, "network_kib_s").text);
     }

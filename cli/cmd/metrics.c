@@ -28,7 +28,7 @@ static struct json_object *up_family(bool up)
 
 /* Returns {"metrics": […]}: clusterd_up, then the daemon's metrics. `answer` is NULL if the daemon did not
  * reply. */
-static struct json_object *document(struct json_object *answer)
+static struct json_object *metrics_document(struct json_object *answer)
 {
     struct json_object *o = json_object_new_object(), *list = json_object_new_array();
     struct json_object *families = out_get(answer, "metrics");
@@ -76,7 +76,7 @@ static int run_metrics(struct cli *c)
     struct err err = ERR_INIT;
     int rc = client_call(c, "metrics", NULL, &answer, &err), written = 0;
 
-    o = document(answer);
+    o = metrics_document(answer);
     if (path != NULL) {
         written = write_file(c, path, out_get(o, "metrics"));
     } else if (!output_document(c, o, NULL)) {

@@ -9,7 +9,7 @@
 #include "request/query.h"
 
 /* Lists the nodes that have the network (`there`) or lack it, such as "node1, node2 (down)". */
-static const char *names(struct json_object *nodes, bool there, char *out, size_t size)
+static const char *format_node_names(struct json_object *nodes, bool there, char *out, size_t size)
 {
     size_t len = 0;
 
@@ -54,8 +54,8 @@ static void print_list(struct json_object *document)
         } else {
             table_cell(t, "-");
         }
-        table_cell(t, "%s", names(out_get(o, "nodes"), true, text, sizeof text));
-        table_cell(t, "%s", names(out_get(o, "nodes"), false, text, sizeof text));
+        table_cell(t, "%s", format_node_names(out_get(o, "nodes"), true, text, sizeof text));
+        table_cell(t, "%s", format_node_names(out_get(o, "nodes"), false, text, sizeof text));
     }
     table_print(t, 0);
 }

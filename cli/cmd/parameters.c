@@ -14,7 +14,7 @@
 
 /* Reads one line from the terminal without echo. The caller frees the result. Returns NULL after printing
  * an error. */
-static char *ask(struct cli *c, const char *key, size_t *len)
+static char *prompt_for_secret(struct cli *c, const char *key, size_t *len)
 {
     char prompt[160], *typed, *text;
 
@@ -35,7 +35,7 @@ static int read_value(struct cli *c, const char *key, const char *path, struct j
 {
     size_t len = 0, skip, line;
     char *text = strcmp(path, "-") == 0 && isatty(STDIN_FILENO)
-                     ? ask(c, key, &len)
+                     ? prompt_for_secret(c, key, &len)
                      : read_file(c, path, EVENT_VALUE_MAX, "a parameter value", &len);
     int rc = 0;
 

@@ -18,7 +18,7 @@
 /* ---- list and show ---- */
 
 /* Formats the time elapsed since `moment_ms` (milliseconds since 1970). Returns "-" if that is 0. */
-static struct unit_text age(int64_t moment_ms)
+static struct unit_text age_text(int64_t moment_ms)
 {
     struct timespec now;
     int64_t ms;
@@ -29,7 +29,7 @@ static struct unit_text age(int64_t moment_ms)
 }
 
 /* Whether the replica's initial copy is scheduled for a later time. */
-static bool is_planned(struct json_object *o)
+static bool initial_copy_is_scheduled(struct json_object *o)
 {
     return !out_is_null(o, "begins") && out_time_ms(out_text(o, "begins")) > (int64_t)time(NULL) * 1000;
 }
@@ -54,11 +54,11 @@ static void print_sent(struct json_object *list)
         table_cell(t, "%s", out_text(o, "vm"));
         table_cell(t, "%s", out_text(o, "site"));
         table_cell(t, "%s", state);
-        table_cell(t, "%s", age(out_int(figures, "point_ms")).text);
-        table_cell(t, "%s", age(out_time_ms(out_text(o, "proven"))).text);
+        table_cell(t, "%s", age_text(out_int(figures, "point_ms")).text);
+        table_cell(t, "%s", age_text(out_time_ms(out_text(o, "proven"))).text);
         table_cell(t, "%s", duration_text(out_int(o, "every_ms")).text);
         table_cell(t, "%s", sends ? size_text((uint64_t)out_int(figures, "pending_bytes")).text : "-");
-        if (is_planned(o)) {
+        if (initial_copy_is_scheduled(o)) {
             table_cell(t, "initial copy starts at %s", out_when(out_text(o, "begins")));
         } else {
             table_cell(t, "%s", out_text(o, "text"));
@@ -76,7 +76,7 @@ static int64_t newest_ms(struct json_object *points)
 }
 
 /* Returns why the replica's last boot test failed or could not run, or "". */
-static const char *unproven(struct json_object *replica)
+static const char *boot_test_problem(struct json_object *replica)
 {
     struct json_object *proof = out_get(replica, "proof");
 
@@ -100,10 +100,10 @@ static void print_received(struct json_object *list)
         table_cell(t, "%s", out_text(o, "vm"));
         table_cell(t, "%s", out_text(o, "site"));
         table_cell(t, "%s", out_text(o, "state"));
-        table_cell(t, "%s", age(newest_ms(out_get(o, "points"))).text);
-        table_cell(t, "%s", age(out_int(out_get(o, "proof"), "proven_ms")).text);
+        table_cell(t, "%s", age_text(newest_ms(out_get(o, "points"))).text);
+        table_cell(t, "%s", age_text(out_int(out_get(o, "proof"), "proven_ms")).text);
         table_cell(t, "%zu", out_length(out_get(o, "points")));
-        table_cell(t, "%s", unproven(o)[0] != '\0' ? unproven(o) : "-");
+        table_cell(t, "%s", boot_test_problem(o)[0] != '\0' ? boot_test_problem(o) : "-");
     }
     table_print(t, 0);
 }
@@ -128,7 +128,8 @@ static int run_list(struct cli *c)
 
     rc = rc != 0 ? rc : query_get(c, "site list", NULL, &sites, "list the sites");
     if (rc == 0) {
-        put_json(result, "received", replicas_look(out_get(result, "replicas"), out_get(sites, "sites")));
+        put_json(result, "received",
+                 replicas_read_volumes(out_get(result, "replicas"), out_get(sites, "sites")));
         if (!output_document(c, result, NULL)) {
             print_list(result);
         }
@@ -136,13 +137,13 @@ static int run_list(struct cli *c)
     return rc;
 }
 
-static void print_figures(struct json_object *f)
+static void print_statistics(struct json_object *f)
 {
     if (f == NULL) {
         printf("  statistics   none yet, or the VM's volume is not responding\n");
         return;
     }
-    printf("  newest point %s old\n", age(out_int(f, "point_ms")).text);
+    printf("  newest point %s old\n", age_text(out_int(f, "point_ms")).text);
     printf("  updates      %lld done, %lld missed\n", (long long)out_int(f, "cycles_done"),
            (long long)out_int(f, "cycles_missed"));
     printf("  last update  %s in %s\n", size_text((uint64_t)out_int(f, "last_bytes")).text,
@@ -167,14 +168,14 @@ static void print_show(struct json_object *o)
            duration_text(out_int(o, "every_ms")).text, (long long)out_int(o, "points"),
            limited ? rate : "none");
     printf("  disks        %s\n", out_is_null(o, "disks") ? "all writable disks" : out_text(o, "disks"));
-    if (is_planned(o)) {
+    if (initial_copy_is_scheduled(o)) {
         printf("  starts at    %s\n", out_when(out_text(o, "begins")));
     }
     if (!out_is_null(o, "address")) {
         printf("  guest IP     %s at the replica site\n", out_text(o, "address"));
     }
     printf("  verified     %s\n", out_is_null(o, "proven") ? "never" : out_when(out_text(o, "proven")));
-    print_figures(out_get(o, "figures"));
+    print_statistics(out_get(o, "figures"));
 }
 
 /* Prints `replica show` for a replica that this site receives. */
@@ -185,16 +186,18 @@ static void print_show_received(struct json_object *o)
 
     printf("VM '%s' is replicated from site '%s': %s\n", out_text(o, "vm"), out_text(o, "site"),
            out_text(o, "state"));
-    printf("  newest point %s old (recovery points: %zu)\n", age(newest_ms(points)).text, out_length(points));
+    printf("  newest point %s old (recovery points: %zu)\n", age_text(newest_ms(points)).text,
+           out_length(points));
     if (out_int(proof, "proven_ms") > 0) {
         printf("  verified     %s ago: the test copy booted in %s, detected by %s\n",
-               age(out_int(proof, "proven_ms")).text, duration_text(out_int(proof, "took_ms")).text,
+               age_text(out_int(proof, "proven_ms")).text, duration_text(out_int(proof, "took_ms")).text,
                out_text(proof, "by"));
     } else {
         printf("  verified     never\n");
     }
-    if (unproven(o)[0] != '\0') {
-        printf("  last attempt %s ago: %s\n", age(out_int(proof, "tried_ms")).text, unproven(o));
+    if (boot_test_problem(o)[0] != '\0') {
+        printf("  last attempt %s ago: %s\n", age_text(out_int(proof, "tried_ms")).text,
+               boot_test_problem(o));
     }
     printf("  guest IP     %s\n",
            address[0] != '\0' && address[0] != '-' ? address : "unchanged after a failover");
@@ -210,7 +213,7 @@ static int show_received(struct cli *c)
     if (client_call(c, "site list", NULL, &sites, &err) != 0) {
         return RC_NOT_FOUND;
     }
-    received = replicas_look(NULL, out_get(sites, "sites"));
+    received = replicas_read_volumes(NULL, out_get(sites, "sites"));
     for (size_t i = 0; i < out_length(received) && found == NULL; i++) {
         struct json_object *o = json_object_array_get_idx(received, i);
 
@@ -237,7 +240,7 @@ static int run_show(struct cli *c)
 
     if (rc == 0) {
         append_json(list, json_object_get(result));
-        json_object_put(replicas_look(list, NULL));
+        json_object_put(replicas_read_volumes(list, NULL));
         if (!output_document(c, result, "replica")) {
             print_show(result);
         }
@@ -247,8 +250,8 @@ static int run_show(struct cli *c)
 
 /* ---- commands that change a replica ---- */
 
-static int change(struct cli *c, const char *command, struct json_object *args, const char *what,
-                  const char *text)
+static int change_replica(struct cli *c, const char *command, struct json_object *args, const char *what,
+                          const char *text)
 {
     return query_change(c, command, args, "replica", what, text);
 }
@@ -269,7 +272,7 @@ static int fill_address(struct cli *c, struct json_object *args)
 
 /* Adds the replication options from the command line to `args`. Returns 0, or the code of the printed
  * error. */
-static int fill_how(struct cli *c, struct json_object *args)
+static int put_replication_options(struct cli *c, struct json_object *args)
 {
     char hours[RATE_HOURS_SIZE];
     uint64_t rate;
@@ -295,12 +298,12 @@ static int run_add(struct cli *c)
 {
     AUTO_JSON struct json_object *args =
         client_args("vm", c->arg[0], "site", cli_value(c, "to"), "disks", cli_value(c, "disks"), NULL);
-    int rc = fill_how(c, args);
+    int rc = put_replication_options(c, args);
 
     if (rc != 0) {
         return rc;
     }
-    return change(
+    return change_replica(
         c, "replica add", STEAL(args), "replicate the VM",
         cli_value(c, "at") != NULL
             ? cli_format("initial copy scheduled; to start it now: clusterctl replica sync %s", c->arg[0])
@@ -311,7 +314,7 @@ static int run_add(struct cli *c)
 static int run_set(struct cli *c)
 {
     AUTO_JSON struct json_object *args = client_args("vm", c->arg[0], NULL);
-    int rc = fill_how(c, args);
+    int rc = put_replication_options(c, args);
 
     if (rc == 0 && json_object_object_length(args) == 1) {
         rc = cli_refuse(c, RC_USAGE, "specify --every, --points, --limit or --address",
@@ -320,12 +323,12 @@ static int run_set(struct cli *c)
     if (rc != 0) {
         return rc;
     }
-    return change(c, "replica set", STEAL(args), "change the replica", "changed");
+    return change_replica(c, "replica set", STEAL(args), "change the replica", "changed");
 }
 
 static bool is_paused(struct cli *c)
 {
-    AUTO_JSON struct json_object *vm = arrival_show(c, c->arg[0]);
+    AUTO_JSON struct json_object *vm = arrival_get_vm(c, c->arg[0]);
     bool paused = strcmp(out_text(out_get(vm, "replica"), "state"), "paused") == 0;
 
     return paused;
@@ -333,25 +336,26 @@ static bool is_paused(struct cli *c)
 
 static int run_sync(struct cli *c)
 {
-    return change(c, "replica sync", client_args("vm", c->arg[0], NULL), "synchronize the replica",
-                  is_paused(c) ? cli_format("replication is paused, so the replica is not updated; to resume "
-                                            "it: clusterctl replica resume %s",
-                                            c->arg[0])
-                                     .text
-                               : "replica update started");
+    return change_replica(c, "replica sync", client_args("vm", c->arg[0], NULL), "synchronize the replica",
+                          is_paused(c)
+                              ? cli_format("replication is paused, so the replica is not updated; to resume "
+                                           "it: clusterctl replica resume %s",
+                                           c->arg[0])
+                                    .text
+                              : "replica update started");
 }
 
 static int run_pause(struct cli *c)
 {
-    return change(
+    return change_replica(
         c, "replica pause", client_args("vm", c->arg[0], NULL), "pause the replica",
         cli_format("replication paused; to resume it: clusterctl replica resume %s", c->arg[0]).text);
 }
 
 static int run_resume(struct cli *c)
 {
-    return change(c, "replica resume", client_args("vm", c->arg[0], NULL), "resume the replica",
-                  "replication resumed");
+    return change_replica(c, "replica resume", client_args("vm", c->arg[0], NULL), "resume the replica",
+                          "replication resumed");
 }
 
 static int run_remove(struct cli *c)
@@ -361,8 +365,8 @@ static int run_remove(struct cli *c)
     if (cli_flag(c, "force")) {
         put_bool(args, "force", true);
     }
-    return change(c, "replica remove", args, "stop the replication",
-                  "replication stopped; the replica's files remain at the other site");
+    return change_replica(c, "replica remove", args, "stop the replication",
+                          "replication stopped; the replica's files remain at the other site");
 }
 
 const struct cli_handler cmd_replica[] = {

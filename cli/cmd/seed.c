@@ -14,7 +14,7 @@
 
 /* Finds the directory of the only replica with the given name. Returns 0 and sets `*folder` (owned by the
  * caller), or returns the code of the printed error. */
-static int find_folder(struct cli *c, struct json_object **folder)
+static int find_replica_directory(struct cli *c, struct json_object **folder)
 {
     struct json_object *sites = NULL, *received, *found = NULL;
     const char *from = cli_value(c, "from");
@@ -24,7 +24,7 @@ static int find_folder(struct cli *c, struct json_object **folder)
     if (rc != 0) {
         return rc;
     }
-    received = replicas_look(NULL, out_get(sites, "sites"));
+    received = replicas_read_volumes(NULL, out_get(sites, "sites"));
     for (size_t i = 0; i < out_length(received); i++) {
         struct json_object *o = json_object_array_get_idx(received, i);
 
@@ -72,7 +72,7 @@ static int run_seed(struct cli *c)
     int rc = query_option_pairs(c, "disk", "disks",
                                 "use the form DISK=PATH, for example --disk vda=/mnt/web1.img", args);
 
-    rc = rc == 0 ? find_folder(c, &folder) : rc;
+    rc = rc == 0 ? find_replica_directory(c, &folder) : rc;
     JSON_EACH(out_get(args, "disks"), it)
     {
         rc = rc == 0 ? seed_disk(c, folder, json_object_iter_peek_name(&it),
@@ -84,7 +84,7 @@ static int run_seed(struct cli *c)
 
 /* Refuses if the VM still exists in this cluster. Receiving into a replica that the VM runs from would
  * destroy both. */
-static int check_gone(struct cli *c)
+static int check_vm_is_removed(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct err err = ERR_INIT;
@@ -108,9 +108,9 @@ static int run_receive(struct cli *c)
 {
     struct json_object *folder = NULL, *args, *result = NULL;
     struct err err = ERR_INIT;
-    int rc = check_gone(c);
+    int rc = check_vm_is_removed(c);
 
-    rc = rc == 0 ? find_folder(c, &folder) : rc;
+    rc = rc == 0 ? find_replica_directory(c, &folder) : rc;
     if (rc != 0) {
         return rc;
     }

@@ -10,9 +10,9 @@
 #include "output/output.h"
 #include "request/query.h"
 
-#define KEY_MS       20000
-#define FINGERPRINT  64 /* a key is the CA's fingerprint of this length, '-', and the secret */
-#define DEFAULT_PORT 5414
+#define KEY_MS          20000
+#define FINGERPRINT_LEN 64 /* a key is the CA's fingerprint of this length, '-', and the secret */
+#define DEFAULT_PORT    5414
 
 static void print_list(struct json_object *document)
 {
@@ -111,7 +111,7 @@ static void print_accepted(struct cli *c, struct json_object *here, struct json_
 }
 
 /* Whether the site's CA is already known, in which case the site needs no key. */
-static bool is_known(struct json_object *sites, const char *name)
+static bool is_site_paired(struct json_object *sites, const char *name)
 {
     for (size_t i = 0; i < out_length(sites); i++) {
         struct json_object *o = json_object_array_get_idx(sites, i);
@@ -135,7 +135,7 @@ static int run_accept(struct cli *c)
     if (rc == 0) {
         ask_hosts("site-key", &key, 1, KEY_MS);
         rc = key.result != NULL ? 0 : cli_fail(c, &key.err, "cannot generate a site key");
-        known = is_known(out_get(list, "sites"), c->arg[0]);
+        known = is_site_paired(out_get(list, "sites"), c->arg[0]);
     }
     if (rc == 0 && !known) {
         put_text(args, "hash", out_text(key.result, "hash"));
@@ -158,15 +158,15 @@ static int run_add(struct cli *c)
     const char *key = cli_value(c, "key");
 
     query_fields(c, &site_type, args);
-    if (key != NULL && (strlen(key) <= FINGERPRINT + 1 || key[FINGERPRINT] != '-')) {
+    if (key != NULL && (strlen(key) <= FINGERPRINT_LEN + 1 || key[FINGERPRINT_LEN] != '-')) {
         return cli_refuse(c, RC_USAGE,
                           "copy the whole key. To get it, run at the other site: clusterctl site accept NAME "
                           "--volume VOLUME",
                           "the value of --key is incomplete or malformed");
     }
     if (key != NULL) {
-        put_json(args, "peer", json_object_new_string_len(key, FINGERPRINT));
-        put_text(args, "secret", key + FINGERPRINT + 1);
+        put_json(args, "peer", json_object_new_string_len(key, FINGERPRINT_LEN));
+        put_text(args, "secret", key + FINGERPRINT_LEN + 1);
     }
     return query_change(
         c, "site add", STEAL(args), "site", "add the site",

@@ -12,7 +12,7 @@
 #define COPY_MS 1800000 /* includes applying received data that is not in the images yet */
 
 /* Writes the test copy's directory, which is on the replica's volume, next to the directory `replicas`. */
-static void copy_folder(struct json_object *replica, const char *name, char *out, size_t size)
+static void test_copy_directory(struct json_object *replica, const char *name, char *out, size_t size)
 {
     const char *folder = out_text(replica, "folder"), *end = strstr(folder, "/replicas/");
 
@@ -21,7 +21,7 @@ static void copy_folder(struct json_object *replica, const char *name, char *out
 
 static int end_test(struct cli *c, const char *name, struct json_object *args)
 {
-    struct json_object *there = arrival_show(c, name), *result = NULL;
+    struct json_object *there = arrival_get_vm(c, name), *result = NULL;
     struct err err = ERR_INIT;
     bool was = there != NULL;
     int rc = 0;
@@ -81,7 +81,7 @@ static int run_test(struct cli *c)
         return rc;
     }
     (void)snprintf(name, sizeof name, "%.58s-test", c->arg[0]);
-    copy_folder(replica, name, folder, sizeof folder);
+    test_copy_directory(replica, name, folder, sizeof folder);
     args = arrival_request(replica, point);
     put_text(args, "copy", folder);
     rc = cli_flag(c, "end") ? end_test(c, name, args) : begin_test(c, name, args);

@@ -142,7 +142,7 @@ static int wake_hosts(const struct update *u)
 
 /* Requests the package list from each host that has not delivered it. Returns how many hosts are still
  * working on it. */
-static unsigned ask_round(const struct update *u, struct errs *all)
+static unsigned poll_package_lists(const struct update *u, struct errs *all)
 {
     struct json_object *hosts = out_get(u->plan, "hosts");
     struct asked asked[HOSTS_MAX];
@@ -182,7 +182,7 @@ static int list_packages(const struct update *u)
     struct errs all = {.n = 0};
     unsigned pending;
 
-    while ((pending = ask_round(u, &all)) > 0 && all.n == 0) {
+    while ((pending = poll_package_lists(u, &all)) > 0 && all.n == 0) {
         if (client_now_ms() >= until_ms) {
             return cli_refuse(u->c, RC_TIMED_OUT, NULL,
                               "cannot plan the update: timed out listing the packages");
@@ -193,7 +193,7 @@ static int list_packages(const struct update *u)
 }
 
 /* Returns the VMs whose entry in the plan has this flag. The caller owns the list. */
-static struct json_object *vms_with(const struct update *u, const char *flag)
+static struct json_object *vms_with_flag(const struct update *u, const char *flag)
 {
     struct json_object *moves = out_get(u->plan, "moves"), *list = json_object_new_array();
 
@@ -216,7 +216,7 @@ static bool has_obstacle(const struct update *u)
 
 static int check_plan(const struct update *u)
 {
-    AUTO_JSON struct json_object *refused = vms_with(u, "refused");
+    AUTO_JSON struct json_object *refused = vms_with_flag(u, "refused");
 
     if (has_obstacle(u)) {
         return cli_refuse(u->c, RC_REFUSED, "clusterctl status", "cannot update the hosts: %s",
@@ -246,7 +246,7 @@ static struct json_object *update_args(const struct update *u)
         append_text(nodes, out_text(json_object_array_get_idx(hosts, i), "node"));
     }
     put_list(args, "nodes", nodes);
-    put_list(args, "vms", vms_with(u, "blocked"));
+    put_list(args, "vms", vms_with_flag(u, "blocked"));
     if (u->until_ms != 0) {
         put_int(args, "until_ms", u->until_ms);
     }
@@ -257,7 +257,7 @@ static struct json_object *update_args(const struct update *u)
     return args;
 }
 
-static int carry_out(const struct update *u)
+static int start_update(const struct update *u)
 {
     struct json_object *extra = json_object_new_object(), *op;
     struct batch b;
@@ -297,14 +297,15 @@ static int plan_and_run(struct update *u)
         cli_note(c, "warning: the update could not start now: %s", out_text(u->plan, "obstacle"));
     }
     if (documents && (dry_run || out_length(out_get(u->plan, "hosts")) == 0)) {
-        AUTO_JSON struct json_object *document = json_object_new_object(), *refused = vms_with(u, "refused");
+        AUTO_JSON struct json_object *document = json_object_new_object(),
+                                     *refused = vms_with_flag(u, "refused");
 
         put_json(document, "update_plan", json_object_get(u->plan));
         (void)output_document(c, document, NULL);
         return out_length(refused) > 0 ? RC_REFUSED : 0;
     }
     rc = check_plan(u);
-    return rc != 0 || dry_run || out_length(out_get(u->plan, "hosts")) == 0 ? rc : carry_out(u);
+    return rc != 0 || dry_run || out_length(out_get(u->plan, "hosts")) == 0 ? rc : start_update(u);
 }
 
 static int run_update(struct cli *c)

@@ -6,11 +6,11 @@
 
 #include <stdio.h>
 
-static int report(struct cli *c, const struct validation *v)
+static int print_report(struct cli *c, const struct validation *v)
 {
     AUTO_JSON struct json_object *document = report_document(v);
     const char *path = cli_value(c, "html");
-    int rc = path != NULL ? report_write(c, document, path) : 0;
+    int rc = path != NULL ? report_write_html(c, document, path) : 0;
 
     if (!output_document(c, document, "validation")) {
         report_print(document, cli_flag(c, "all"));
@@ -29,11 +29,11 @@ static int run_timing(struct cli *c)
     validate_cluster(c, &v);
     judge_topic(&v.in, &v.findings, "timing");
     if (!c->json && !c->xml) {
-        timing_look(&v.in, &t);
+        timing_collect(&v.in, &t);
         timing_print(&t);
         printf("\n");
     }
-    rc = report(c, &v);
+    rc = print_report(c, &v);
     validate_fini(&v);
     return rc;
 }
@@ -49,7 +49,7 @@ static int run_validate(struct cli *c)
     validate_inspect(c, &v, c->arg, c->args);
     validate_probe(c, &v);
     validate_judge(&v);
-    rc = report(c, &v);
+    rc = print_report(c, &v);
     validate_fini(&v);
     return rc;
 }

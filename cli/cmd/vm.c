@@ -164,7 +164,7 @@ static void find_firmware(struct json_object *vm, char folder[FIRMWARE_PATH_SIZE
     for (size_t i = 0; i < out_length(disks) && folder[0] == '\0'; i++) {
         const char *path = text_at(disks, i);
 
-        if (!firmware_folder(path, folder)) {
+        if (!firmware_dir_from_path(path, folder)) {
             folder[0] = '\0';
         }
     }
@@ -193,7 +193,7 @@ static int run_remove(struct cli *c)
                 printf("%s: its firmware state (UEFI variables, TPM) was kept in '%s'\n", c->arg[0],
                        out_clean(folder));
             }
-            storage_print_left(
+            storage_print_leftovers(
                 vm, "is left over from a storage migration and could not be deleted; delete it manually");
         }
     }
@@ -516,9 +516,9 @@ static int run_migrate(struct cli *c)
         return from_host_move(c);
     }
     external_prepare_leaving(c);
-    return cli_flag(c, "to-site")        ? to_site_move(c)
-           : replica_storage_is_meant(c) ? replica_storage_move(c)
-                                         : move_vms(c);
+    return cli_flag(c, "to-site")       ? to_site_move(c)
+           : replica_storage_applies(c) ? replica_storage_move(c)
+                                        : move_vms(c);
 }
 
 static int run_reclaim(struct cli *c)

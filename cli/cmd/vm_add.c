@@ -24,13 +24,13 @@
 #include <unistd.h>
 
 #define TAKE_OVER_MS 10000
-#define LOOK_MS      20
+#define POLL_MS      20
 
 /* The VM being added. */
 struct addition {
     char *xml; /* owned */
     size_t len;
-    char name[NAME_SIZE];       /* set by look_at() */
+    char name[NAME_SIZE];       /* set by check_domain_locally() */
     bool runs;                  /* the XML describes a running VM */
     bool install;               /* the first of two XML documents is for the installation */
     char why_not[512];          /* why the installation is skipped; "" if there is only one document */
@@ -42,13 +42,13 @@ struct addition {
 };
 
 /* Whether the VM is imported from an external host. */
-static bool arrives(struct cli *c)
+static bool is_external_import(struct cli *c)
 {
     return cli_flag(c, "from") && libvirt_is_uri(cli_value(c, "from"));
 }
 
 /* Records the VM's own images on the source host. Skips backing files, because other VMs may share them. */
-static void note_disks(struct addition *a, const struct domain *d)
+static void record_source_disks(struct addition *a, const struct domain *d)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
@@ -63,7 +63,7 @@ static void note_disks(struct addition *a, const struct domain *d)
 }
 
 /* Parses and checks the domain XML locally, without the daemon. Returns false if the text is not XML. */
-static bool look_at(struct cli *c, struct addition *a)
+static bool check_domain_locally(struct cli *c, struct addition *a)
 {
     const struct admission in = {.name = cli_value(c, "name"),
                                  .volume_dir = VOLUME_DIR,
@@ -84,12 +84,12 @@ static bool look_at(struct cli *c, struct addition *a)
     }
     memcpy(a->name, d->name, NAME_SIZE);
     a->runs = d->runs;
-    if (arrives(c)) { /* its paths and networks will change, so only the daemon can check them */
+    if (is_external_import(c)) { /* its paths and networks will change, so only the daemon can check them */
         memset(&a->seen, 0, sizeof a->seen);
         memcpy(a->uuid, d->domain.uuid, sizeof a->uuid);
-        note_disks(a, &d->domain);
+        record_source_disks(a, &d->domain);
     }
-    a->install = !arrives(c) && install_is_due(a->xml, a->len, a->why_not, sizeof a->why_not);
+    a->install = !is_external_import(c) && install_is_due(a->xml, a->len, a->why_not, sizeof a->why_not);
     domain_vm_fini(d);
     free(d);
     return is_xml;
@@ -97,8 +97,8 @@ static bool look_at(struct cli *c, struct addition *a)
 
 /* Prints why the VM was not added. The daemon's errors take precedence, because it knows the volumes and
  * the other VMs. If the daemon did not check the XML, prints the problems found locally. */
-static int refuse_add(struct cli *c, const struct addition *a, const struct err *err,
-                      struct json_object *causes)
+static int report_add_failure(struct cli *c, const struct addition *a, const struct err *err,
+                              struct json_object *causes)
 {
     const struct errs *seen = &a->seen;
     bool judged = err->rc == RC_BAD_INPUT || err->rc == RC_REFUSED || err->rc == RC_USAGE;
@@ -135,7 +135,8 @@ static int check_options(struct cli *c)
 {
     static const char *const only[] = {"storage", "limit", "keep", "to", "network"};
 
-    for (size_t i = local_disks_wanted(c) ? 3 : 0; i < sizeof only / sizeof *only && !arrives(c); i++) {
+    for (size_t i = local_disks_wanted(c) ? 3 : 0; i < sizeof only / sizeof *only && !is_external_import(c);
+         i++) {
         if (cli_flag(c, only[i])) {
             return cli_refuse(
                 c, RC_USAGE, "specify the host to import the VM from: --from qemu+ssh://HOST/system",
@@ -146,12 +147,12 @@ static int check_options(struct cli *c)
 }
 
 /* Adds the request members that apply only to an import from an external host. */
-static int add_arrival(struct cli *c, const struct addition *a, struct json_object *args)
+static int put_import_options(struct cli *c, const struct addition *a, struct json_object *args)
 {
     struct json_object *shared = get_typed(a->survey, "shared", json_type_object);
     int rc;
 
-    if (!arrives(c)) {
+    if (!is_external_import(c)) {
         return 0;
     }
     (void)json_object_object_del(args, "start");
@@ -175,9 +176,9 @@ static int add_arrival(struct cli *c, const struct addition *a, struct json_obje
  * Returns the VM's current description (owned by the caller), or NULL if the query fails. For a running
  * VM, first waits until the cluster has taken the VM over and compared it with its definition.
  */
-static struct json_object *see(struct cli *c, const struct addition *a)
+static struct json_object *wait_for_takeover(struct cli *c, const struct addition *a)
 {
-    int64_t until = client_now_ms() + (a->runs && !arrives(c) ? TAKE_OVER_MS : 0);
+    int64_t until = client_now_ms() + (a->runs && !is_external_import(c) ? TAKE_OVER_MS : 0);
     struct json_object *vm = NULL;
     struct err err = ERR_INIT;
 
@@ -189,14 +190,14 @@ static struct json_object *see(struct cli *c, const struct addition *a)
             return vm;
         }
         json_object_put(vm);
-        client_pause(c, LOOK_MS);
+        client_pause(c, POLL_MS);
     }
 }
 
-static void say_added(struct cli *c, const struct addition *a, struct json_object *adapted,
-                      struct json_object *vm)
+static void print_added(struct cli *c, const struct addition *a, struct json_object *adapted,
+                        struct json_object *vm)
 {
-    if (arrives(c)) {
+    if (is_external_import(c)) {
         printf("%s: importing from '%s'\n", a->name, cli_value(c, "from"));
     } else {
         printf("%s: added\n", a->name);
@@ -211,7 +212,7 @@ static void say_added(struct cli *c, const struct addition *a, struct json_objec
     } else if (a->why_not[0] != '\0') {
         printf("%s: the installation step is skipped: %s\n", a->name, a->why_not);
     }
-    if (a->runs && !arrives(c) && !out_is_null(vm, "node")) {
+    if (a->runs && !is_external_import(c) && !out_is_null(vm, "node")) {
         printf("%s: already running on node '%s'; the cluster takes it over without a restart\n", a->name,
                out_text(vm, "node"));
     }
@@ -221,7 +222,7 @@ static void say_added(struct cli *c, const struct addition *a, struct json_objec
     }
 }
 
-static void say_stays(struct cli *c, const struct addition *a, const char *disks, const char *why)
+static void report_kept_disks(struct cli *c, const struct addition *a, const char *disks, const char *why)
 {
     for (size_t n; *disks != '\0'; disks += n + (disks[n] == '\n')) {
         char line[1024];
@@ -238,7 +239,7 @@ static void say_stays(struct cli *c, const struct addition *a, const char *disks
 /* Deletes the VM's old disks on the source host, but only after the daemon reports, from committed state,
  * that the VM runs in this cluster (D3). The source host has then undefined the VM, and the old disks are
  * outdated. */
-static void end_old_disks(struct cli *c, const struct addition *a)
+static void delete_source_disks(struct cli *c, const struct addition *a)
 {
     const char *disks = (const char *)a->old.data;
     struct json_object *vm = NULL;
@@ -250,23 +251,23 @@ static void end_old_disks(struct cli *c, const struct addition *a)
         return;
     }
     if (cli_flag(c, "keep") || c->no_wait) {
-        say_stays(c, a, disks,
-                  cli_flag(c, "keep")
-                      ? "old disks are kept because of --keep"
-                      : "the VM's original disks were not deleted, because --no-wait was given");
+        report_kept_disks(c, a, disks,
+                          cli_flag(c, "keep")
+                              ? "old disks are kept because of --keep"
+                              : "the VM's original disks were not deleted, because --no-wait was given");
     } else if (a->survey == NULL) {
-        say_stays(
+        report_kept_disks(
             c, a, disks,
             "the VM's original disks were not deleted, because the check for shared disks could not be run");
     } else if (client_call(c, "vm show", client_args("vm", a->name, NULL), &vm, &err) != 0 ||
                strcmp(out_text(vm, "state"), "running") != 0 || !out_is_null(vm, "abroad")) {
-        say_stays(
+        report_kept_disks(
             c, a, disks,
             "the VM's original disks were not deleted, because the VM is not running in this cluster yet");
-    } else if (!libvirt_discard(c, cli_value(c, "from"), a->uuid, disks, host, &kept)) {
-        say_stays(c, a, disks, kept != NULL ? kept : "out of memory");
+    } else if (!libvirt_delete_old_disks(c, cli_value(c, "from"), a->uuid, disks, host, &kept)) {
+        report_kept_disks(c, a, disks, kept != NULL ? kept : "out of memory");
     } else if (kept != NULL && kept[0] != '\0') {
-        say_stays(c, a, kept, "the other old disks were deleted");
+        report_kept_disks(c, a, kept, "the other old disks were deleted");
     } else {
         cli_note(c, "%s: the old disks on '%s' were deleted", a->name, cli_value(c, "from"));
     }
@@ -275,7 +276,7 @@ static void end_old_disks(struct cli *c, const struct addition *a)
 }
 
 /* Lists the images that were kept. An image that may be shared is never deleted, even if it was copied. */
-static void say_shared(struct cli *c, const struct addition *a)
+static void report_shared_images(struct cli *c, const struct addition *a)
 {
     struct json_object *keep = out_get(a->survey, "keep");
 
@@ -289,16 +290,16 @@ static void say_shared(struct cli *c, const struct addition *a)
 static int finish_add(struct cli *c, const struct addition *a, struct json_object *answer)
 {
     struct json_object *extra = json_object_new_object(), *adapted = out_get(answer, "adapted"),
-                       *vm = see(c, a);
+                       *vm = wait_for_takeover(c, a);
     struct batch b;
     int rc;
 
-    batch_init(&b, c, arrives(c) ? "take over VM" : "start VM");
+    batch_init(&b, c, is_external_import(c) ? "take over VM" : "start VM");
     if (!out_is_null(answer, "operation")) {
         batch_add(&b, a->name, out_get(answer, "operation"));
     }
     if (!b.quiet) {
-        say_added(c, a, adapted, vm);
+        print_added(c, a, adapted, vm);
     }
     if (vm != NULL) {
         put_json(extra, "vm", vm);
@@ -307,9 +308,9 @@ static int finish_add(struct cli *c, const struct addition *a, struct json_objec
         put_json(extra, "adapted", json_object_get(adapted));
     }
     rc = batch_finish(&b, false, extra);
-    if (rc == 0 && arrives(c)) {
-        say_shared(c, a);
-        end_old_disks(c, a);
+    if (rc == 0 && is_external_import(c)) {
+        report_shared_images(c, a);
+        delete_source_disks(c, a);
     }
     batch_fini(&b);
     return rc;
@@ -390,7 +391,7 @@ static int read_domain(struct cli *c, struct addition *a)
 static int confirm_images(struct cli *c, const struct addition *a, struct json_object *args)
 {
     AUTO_JSON struct json_object *reasons =
-        a->runs || arrives(c) || a->seen.n > 0 ? NULL : images_objections(c, args);
+        a->runs || is_external_import(c) || a->seen.n > 0 ? NULL : images_objections(c, args);
 
     return images_confirm(c, a->name, reasons);
 }
@@ -420,20 +421,20 @@ static int run_add(struct cli *c)
     rc = check_options(c);
     rc = rc != 0 ? rc : read_domain(c, a);
     rc = rc != 0 || !local_disks_wanted(c) ? rc : local_disks_move(c, &a->xml, &a->len);
-    if (rc == 0 && arrives(c)) {
+    if (rc == 0 && is_external_import(c)) {
         a->survey = external_prepare_arrival(c, a->xml);
         rc = external_check_survey(c, a->survey);
     }
     if (rc == 0) {
-        bool is_xml = look_at(c, a);
+        bool is_xml = check_domain_locally(c, a);
         char *none = NULL;
 
-        if (arrives(c) && is_xml) {
-            (void)libvirt_discard(c, cli_value(c, "from"), a->uuid, "", a->host, &none);
+        if (is_external_import(c) && is_xml) {
+            (void)libvirt_delete_old_disks(c, cli_value(c, "from"), a->uuid, "", a->host, &none);
             free(none);
         }
         args = add_args(c, a);
-        rc = add_arrival(c, a, args);
+        rc = put_import_options(c, a, args);
         if (rc == 0 && a->qemu_disks.n > 0) {
             rc = cli_fail_errs(c, &a->qemu_disks, "cannot add the VM from '%.400s'", c->arg[0]);
         }
@@ -443,7 +444,7 @@ static int run_add(struct cli *c)
         } else {
             rc = is_xml ? send_add(c, args, &answer, &err) : a->seen.v[0].rc;
             json_object_put(args);
-            rc = rc == 0 ? finish_add(c, a, answer) : refuse_add(c, a, &err, answer);
+            rc = rc == 0 ? finish_add(c, a, answer) : report_add_failure(c, a, &err, answer);
             if (rc == RC_REFUSED) {
                 local_disks_advise(c, a->xml, a->len);
             }

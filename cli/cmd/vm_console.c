@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #define MOVED_MS 10000 /* time for the cluster to record a migrated VM's new node */
-#define LOOK_MS  200
+#define POLL_MS  200
 
 extern char **environ;
 
@@ -53,7 +53,7 @@ static bool has_console(const char *xml)
     return has;
 }
 
-static int check(struct cli *c, struct json_object *vm)
+static int check_console(struct cli *c, struct json_object *vm)
 {
     char hint[256];
 
@@ -101,7 +101,7 @@ static int run_virsh(struct cli *c, const char *uri, const char *uuid)
 }
 
 /* After the console has closed, reports whether the VM stopped or moved to another node. */
-static void say_where(struct cli *c, const char *node)
+static void report_vm_location(struct cli *c, const char *node)
 {
     struct json_object *vm = NULL;
     bool moves = true;
@@ -112,7 +112,7 @@ static void say_where(struct cli *c, const char *node)
             return;
         }
         moves = !out_is_null(vm, "operation") && strcmp(out_text(vm, "node"), node) == 0;
-        client_pause(c, moves ? LOOK_MS : 0);
+        client_pause(c, moves ? POLL_MS : 0);
     }
     if (out_is_null(vm, "node")) {
         cli_note(c, "VM %s is now %s", c->arg[0], out_text(vm, "state"));
@@ -128,16 +128,16 @@ static int run_console(struct cli *c)
     AUTO_JSON struct json_object *vm = NULL, *libvirt = NULL;
     int rc = get_vm(c, &vm);
 
-    rc = rc != 0 ? rc : check(c, vm);
+    rc = rc != 0 ? rc : check_console(c, vm);
     if (rc == 0) {
-        rc = libvirt_find(c, out_text(vm, "node"), &libvirt);
+        rc = libvirt_find_uri(c, out_text(vm, "node"), &libvirt);
     }
     if (rc == 0) {
         cli_note(c, "opening the console of VM %s on %s; press Ctrl+] to exit", c->arg[0],
                  out_text(vm, "node"));
         rc = run_virsh(c, out_text(libvirt, "uri"), out_text(vm, "uuid"));
         (void)fprintf(stderr, "\n");
-        say_where(c, out_text(vm, "node"));
+        report_vm_location(c, out_text(vm, "node"));
     }
     return rc;
 }

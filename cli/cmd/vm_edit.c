@@ -37,7 +37,7 @@ static int get_vm(struct cli *c, struct json_object **vm)
 
 /* Like get_vm(), but waits briefly until the VM's pending definition includes the changes made to the
  * running VM. */
-static int get_settled(struct cli *c, struct json_object **vm)
+static int get_vm_when_settled(struct cli *c, struct json_object **vm)
 {
     int rc = get_vm(c, vm);
 
@@ -52,7 +52,7 @@ static int get_settled(struct cli *c, struct json_object **vm)
 
 /* Returns the definition for the VM's next start. Avoids out_text(), which masks carriage returns and
  * other control characters. */
-static const char *newest(struct json_object *vm)
+static const char *newest_definition(struct json_object *vm)
 {
     const char *xml = get_text(vm, out_is_null(vm, "next_xml") ? "xml" : "next_xml");
 
@@ -61,8 +61,8 @@ static const char *newest(struct json_object *vm)
 
 /* Compares two definitions. The caller frees *all, `a` and `b`; *all points into the trees of `a` and `b`.
  * Returns false if a text is not valid domain XML. */
-static bool compare(const char *was, const char *is, struct domain *a, struct domain *b,
-                    struct domain_changes **all)
+static bool compare_definitions(const char *was, const char *is, struct domain *a, struct domain *b,
+                                struct domain_changes **all)
 {
     bool read;
 
@@ -87,7 +87,8 @@ static void print_changes(const char *name, struct json_object *was, struct json
     struct domain_changes *all;
     struct domain a, b;
 
-    (void)compare(out_is_null(was, "xml") ? "" : get_text(was, "xml"), newest(vm), &a, &b, &all);
+    (void)compare_definitions(out_is_null(was, "xml") ? "" : get_text(was, "xml"), newest_definition(vm), &a,
+                              &b, &all);
     for (unsigned i = 0; i < all->n; i++) {
         bool waits = change_is_listed(next, all->v[i].text, why);
 
@@ -120,7 +121,7 @@ static int print_vm(struct cli *c)
 }
 
 /* Waits for the operation that applies the changes to the running VM. */
-static int wait_for(struct cli *c, struct json_object *answer)
+static int wait_for_update(struct cli *c, struct json_object *answer)
 {
     struct json_object *adapted = out_get(answer, "adapted"), *extra = json_object_new_object();
     struct batch b;
@@ -138,7 +139,7 @@ static int wait_for(struct cli *c, struct json_object *answer)
 
 /* Reports the result. `answer` is the daemon's reply to the command, and `was` is the VM before the
  * change. */
-static int finish(struct cli *c, struct json_object *was, struct json_object *answer)
+static int report_edit_result(struct cli *c, struct json_object *was, struct json_object *answer)
 {
     struct json_object *adapted = out_get(answer, "adapted"), *vm;
     bool runs = !out_is_null(answer, "operation"), quiet = c->json || c->xml;
@@ -147,8 +148,8 @@ static int finish(struct cli *c, struct json_object *was, struct json_object *an
     for (size_t i = 0; i < out_length(adapted) && !quiet; i++) {
         printf("%s: %s\n", c->arg[0], out_clean(text_at(adapted, i)));
     }
-    rc = runs ? wait_for(c, answer) : quiet ? print_vm(c) : 0;
-    if (!quiet && !(runs && c->no_wait) && get_settled(c, &vm) == 0) {
+    rc = runs ? wait_for_update(c, answer) : quiet ? print_vm(c) : 0;
+    if (!quiet && !(runs && c->no_wait) && get_vm_when_settled(c, &vm) == 0) {
         print_changes(c->arg[0], was, vm, runs);
         json_object_put(vm);
     }
@@ -181,7 +182,7 @@ static int run_set(struct cli *c)
         }
     }
     if (rc == 0 && resized) {
-        rc = finish(c, was, answer);
+        rc = report_edit_result(c, was, answer);
     } else if (rc == 0 && (c->json || c->xml)) {
         rc = print_vm(c);
     }
@@ -198,7 +199,7 @@ static int confirm_images(struct cli *c, const char *was, const char *is)
 {
     struct domain_changes *all;
     struct domain a, b;
-    int rc = compare(was, is, &a, &b, &all) && all->n > 0 ? images_name(c, &b) : 0;
+    int rc = compare_definitions(was, is, &a, &b, &all) && all->n > 0 ? images_use_volume_paths(c, &b) : 0;
 
     for (unsigned i = 0; i < all->n && rc == 0; i++) {
         const struct domain_change *v = &all->v[i];
@@ -234,7 +235,7 @@ static int check_qemu_disks(struct cli *c, const char *was, const char *is)
  * fails. */
 static int send_edit(struct cli *c, struct json_object *vm, const char *xml, size_t len, bool *taken)
 {
-    const char *was = newest(vm);
+    const char *was = newest_definition(vm);
     struct json_object *args, *answer = NULL;
     struct err err = ERR_INIT;
     char hash[33], what[128];
@@ -254,13 +255,13 @@ static int send_edit(struct cli *c, struct json_object *vm, const char *xml, siz
         (void)snprintf(what, sizeof what, "cannot change VM '%.64s'", c->arg[0]);
         rc = cli_fail_all(c, &err, answer, what);
     } else {
-        rc = finish(c, vm, answer);
+        rc = report_edit_result(c, vm, answer);
     }
     json_object_put(answer);
     return rc;
 }
 
-static int unchanged(struct cli *c, struct json_object *vm)
+static int report_unchanged(struct cli *c, struct json_object *vm)
 {
     if (!output_document(c, vm, "vm")) {
         printf("%s: nothing was changed\n", c->arg[0]);
@@ -275,9 +276,9 @@ static int edit_file(struct cli *c, struct json_object *vm, const char *path, bo
     char *xml = read_xml(c, path, ADMIT_XML_MAX, "a domain XML", &len);
     int rc = RC_BAD_INPUT;
 
-    *taken = xml != NULL && strcmp(xml, newest(vm)) == 0;
+    *taken = xml != NULL && strcmp(xml, newest_definition(vm)) == 0;
     if (*taken) {
-        rc = unchanged(c, vm);
+        rc = report_unchanged(c, vm);
     } else if (xml != NULL) {
         rc = send_edit(c, vm, xml, len, taken);
     }
@@ -287,7 +288,7 @@ static int edit_file(struct cli *c, struct json_object *vm, const char *path, bo
 
 /* Asks whether to edit the refused XML again. Returns false without asking if someone else changed the
  * definition meanwhile. */
-static bool again(struct cli *c, struct json_object *vm)
+static bool ask_to_edit_again(struct cli *c, struct json_object *vm)
 {
     struct json_object *now = NULL;
     char answer[16];
@@ -296,7 +297,7 @@ static bool again(struct cli *c, struct json_object *vm)
     if (c->json || c->xml || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
         return false;
     }
-    same = get_vm(c, &now) == 0 && strcmp(newest(now), newest(vm)) == 0;
+    same = get_vm(c, &now) == 0 && strcmp(newest_definition(now), newest_definition(vm)) == 0;
     json_object_put(now);
     if (same) {
         (void)fprintf(stderr, "Edit the XML again? [Y/n] ");
@@ -304,11 +305,11 @@ static bool again(struct cli *c, struct json_object *vm)
     return same && fgets(answer, sizeof answer, stdin) != NULL && answer[0] != 'n' && answer[0] != 'N';
 }
 
-static int edit_text(struct cli *c, struct json_object *vm)
+static int edit_in_editor(struct cli *c, struct json_object *vm)
 {
     struct draft d;
     bool taken = false;
-    int rc = draft_init(&d, c, c->arg[0], newest(vm));
+    int rc = draft_init(&d, c, c->arg[0], newest_definition(vm));
 
     if (rc != 0) {
         return rc;
@@ -319,7 +320,7 @@ static int edit_text(struct cli *c, struct json_object *vm)
             return rc;
         }
         rc = edit_file(c, vm, d.path, &taken);
-    } while (!taken && again(c, vm));
+    } while (!taken && ask_to_edit_again(c, vm));
     if (taken) {
         draft_remove(&d);
     } else {
@@ -336,7 +337,7 @@ static int run_edit(struct cli *c)
     int rc = get_vm(c, &vm);
 
     if (rc == 0) {
-        rc = cli_flag(c, "file") ? edit_file(c, vm, cli_value(c, "file"), &taken) : edit_text(c, vm);
+        rc = cli_flag(c, "file") ? edit_file(c, vm, cli_value(c, "file"), &taken) : edit_in_editor(c, vm);
     }
     return rc;
 }

@@ -12,7 +12,7 @@ static void check_agent(struct cli *c, const char *name, struct json_object *pai
 {
     struct err err = ERR_INIT;
     struct errs odd = {0};
-    struct json_object *agent = fence_agent_ask(name, &err);
+    struct json_object *agent = fence_agent_describe(name, &err);
 
     if (agent == NULL) {
         if (fence_agent_suggest(name, &err)) {

@@ -12,7 +12,7 @@
 #define WAIT_MS    30000
 #define PROBLEM_MS 5000 /* a problem that lasts this long is not transient */
 
-static const char *place(struct json_object *w)
+static const char *witness_location(struct json_object *w)
 {
     static char text[400];
 
@@ -21,31 +21,32 @@ static const char *place(struct json_object *w)
     return text;
 }
 
-static bool is_in(struct json_object *w, const char *state)
+static bool has_state(struct json_object *w, const char *state)
 {
     return strcmp(out_text(w, "state"), state) == 0;
 }
 
 void witness_print(struct json_object *w)
 {
-    const char *says = is_in(w, "votes")  ? "voting"
-                       : is_in(w, "idle") ? "standby; it votes only when the number of voting nodes is even"
-                       : is_in(w, "joining") ? "joining, no vote yet"
-                       : is_in(w, "removing")
+    const char *says = has_state(w, "votes") ? "voting"
+                       : has_state(w, "idle")
+                           ? "standby; it votes only when the number of voting nodes is even"
+                       : has_state(w, "joining") ? "joining, no vote yet"
+                       : has_state(w, "removing")
                            ? "being removed; it keeps its vote until the online nodes have quorum without it"
                        : out_is_null(w, "problem") ? "not reachable from this node"
                                                    : "not usable by this node";
-    enum colour c = is_in(w, "votes") || is_in(w, "idle") ? COLOUR_GREEN : COLOUR_YELLOW;
+    enum colour c = has_state(w, "votes") || has_state(w, "idle") ? COLOUR_GREEN : COLOUR_YELLOW;
 
-    printf("witness on %s since %s: %s%s%s%s%s\n", place(w), out_when(out_text(w, "since")), colour(c), says,
-           colour(COLOUR_NONE), out_is_null(w, "problem") ? "" : "; ",
+    printf("witness on %s since %s: %s%s%s%s%s\n", witness_location(w), out_when(out_text(w, "since")),
+           colour(c), says, colour(COLOUR_NONE), out_is_null(w, "problem") ? "" : "; ",
            out_is_null(w, "problem") ? "" : out_text(w, "problem"));
     if (out_length(out_get(w, "heartbeats")) > 0) {
         printf("heartbeats on the witness: %s\n", out_join(out_get(w, "heartbeats")));
     }
 }
 
-static void print_alone(struct json_object *q)
+static void print_witness_only(struct json_object *q)
 {
     struct json_object *w = out_get(q, "witness");
 
@@ -60,22 +61,22 @@ static void print_alone(struct json_object *q)
 }
 
 /* With --json or --xml, prints the whole `quorum` document. */
-static int show(struct cli *c)
+static int show_witness(struct cli *c)
 {
-    return query_print(c, "quorum", NULL, NULL, print_alone, "show the witness");
+    return query_print(c, "quorum", NULL, NULL, print_witness_only, "show the witness");
 }
 
 /* ---- add ---- */
 
 /* Reports why the witness has no vote: the problem that this node sees, or else a general reason. */
-static int no_vote(struct cli *c, struct json_object *w, int rc)
+static int report_no_vote(struct cli *c, struct json_object *w, int rc)
 {
     return cli_refuse(c, rc,
                       "check the witness's state (clusterctl quorum); to use another location, remove the "
                       "witness first: clusterctl quorum witness remove",
-                      "the witness on %s was added, but has no vote yet: %s", place(w),
+                      "the witness on %s was added, but has no vote yet: %s", witness_location(w),
                       !out_is_null(w, "problem") ? out_text(w, "problem")
-                      : is_in(w, "missing")
+                      : has_state(w, "missing")
                           ? "not reachable from this node"
                           : "the nodes have not yet added the witness to the cluster's voting members");
 }
@@ -94,7 +95,7 @@ static int wait_for_vote(struct cli *c)
             rc = cli_refuse(c, RC_FAILED, NULL,
                             "the witness was removed from the cluster before it could start voting");
         }
-        if (rc != 0 || c->no_wait || is_in(w, "votes") || is_in(w, "idle")) {
+        if (rc != 0 || c->no_wait || has_state(w, "votes") || has_state(w, "idle")) {
             if (rc == 0 && !output_document(c, q, NULL)) {
                 witness_print(w);
             }
@@ -102,18 +103,18 @@ static int wait_for_vote(struct cli *c)
         }
         ailing = out_is_null(w, "problem") ? 0 : ailing + POLL_MS;
         if (ailing >= PROBLEM_MS || waited >= max) {
-            rc = no_vote(c, w, ailing >= PROBLEM_MS ? RC_FAILED : RC_TIMED_OUT);
+            rc = report_no_vote(c, w, ailing >= PROBLEM_MS ? RC_FAILED : RC_TIMED_OUT);
             return rc;
         }
         client_pause(c, POLL_MS);
     }
 }
 
-static int add(struct cli *c, const char *where)
+static int add_witness(struct cli *c, const char *where)
 {
     bool device = where[0] == '/';
     AUTO_JSON struct json_object *result = NULL;
-    int rc = witness_check_place(c, where);
+    int rc = witness_check_location(c, where);
 
     rc = rc != 0 ? rc
                  : query_get(c, "quorum witness add", client_args(device ? "path" : "volume", where, NULL),
@@ -149,7 +150,7 @@ static int wait_until_gone(struct cli *c)
     }
 }
 
-static int remove_it(struct cli *c)
+static int remove_witness(struct cli *c)
 {
     AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "quorum witness remove", NULL, &result, "remove the witness");
@@ -170,7 +171,7 @@ static int run_witness(struct cli *c)
             adds ? "specify a volume or a device path for the witness"
                  : "'remove' takes no volume or device, because a cluster has at most one witness");
     }
-    return adds ? add(c, c->arg[1]) : removes ? remove_it(c) : show(c);
+    return adds ? add_witness(c, c->arg[1]) : removes ? remove_witness(c) : show_witness(c);
 }
 
 const struct cli_handler cmd_witness[] = {

@@ -8,6 +8,6 @@
 void witness_print(struct json_object *witness);
 /* Has all nodes inspect a volume or device (witness_place.c). Refuses a location that a cluster node hosts
  * (A12), or that is not the same disk on all nodes. Returns 0, or the code of the printed error. */
-int witness_check_place(struct cli *c, const char *where);
+int witness_check_location(struct cli *c, const char *where);
 
 #endif

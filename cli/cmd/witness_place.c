@@ -23,12 +23,12 @@ struct place {
     unsigned n;
 };
 
-static struct json_object *facts(const struct asked *a)
+static struct json_object *witness_facts(const struct asked *a)
 {
     return out_get(a->result, "witness");
 }
 
-static int refuse(struct cli *c, const struct place *p, const char *node, const char *why)
+static int refuse_dependent_storage(struct cli *c, const struct place *p, const char *node, const char *why)
 {
     return cli_refuse(
         c, RC_REFUSED, "use a volume or a small LUN on storage that is not hosted by a cluster node",
@@ -38,7 +38,7 @@ static int refuse(struct cli *c, const struct place *p, const char *node, const 
 
 /* ---- a device ---- */
 
-static bool is_of_host(const char *kernel_name)
+static bool is_host_local_device(const char *kernel_name)
 {
     static const char *const kinds[] = {"loop", "ram", "zram", "drbd", "md"};
 
@@ -50,12 +50,12 @@ static bool is_of_host(const char *kernel_name)
     return false;
 }
 
-static int judge_device(struct cli *c, const struct place *p)
+static int check_witness_device(struct cli *c, const struct place *p)
 {
     const struct asked *first = NULL;
 
     for (unsigned i = 0; i < p->n; i++) {
-        struct json_object *f = facts(&p->asked[i]);
+        struct json_object *f = witness_facts(&p->asked[i]);
         char why[300];
 
         if (f == NULL) {
@@ -67,15 +67,15 @@ static int judge_device(struct cli *c, const struct place *p)
                               "disk '%s' was not found on node '%s': %s", p->where, p->asked[i].host,
                               out_text(f, "missing"));
         }
-        if (is_of_host(out_text(f, "kernel_name"))) {
+        if (is_host_local_device(out_text(f, "kernel_name"))) {
             (void)snprintf(why, sizeof why, "it is the host-local device %s", out_text(f, "kernel_name"));
-            return refuse(c, p, p->asked[i].host, why);
+            return refuse_dependent_storage(c, p, p->asked[i].host, why);
         }
-        if (first != NULL && (out_int(f, "size") != out_int(facts(first), "size") ||
-                              strcmp(out_text(f, "id"), out_text(facts(first), "id")) != 0)) {
+        if (first != NULL && (out_int(f, "size") != out_int(witness_facts(first), "size") ||
+                              strcmp(out_text(f, "id"), out_text(witness_facts(first), "id")) != 0)) {
             (void)snprintf(why, sizeof why, "it is a different disk (%s) than on node %s (%s)",
-                           out_text(f, "id"), first->host, out_text(facts(first), "id"));
-            return refuse(c, p, p->asked[i].host, why);
+                           out_text(f, "id"), first->host, out_text(witness_facts(first), "id"));
+            return refuse_dependent_storage(c, p, p->asked[i].host, why);
         }
         first = first != NULL ? first : &p->asked[i];
     }
@@ -84,25 +84,27 @@ static int judge_device(struct cli *c, const struct place *p)
 
 /* ---- a volume ---- */
 
-static int judge_volume(struct cli *c, const struct place *p)
+static int check_witness_volume(struct cli *c, const struct place *p)
 {
     bool network = false;
 
     for (unsigned i = 0; i < p->n; i++) {
-        network = network || out_bool(facts(&p->asked[i]), "network");
+        network = network || out_bool(witness_facts(&p->asked[i]), "network");
     }
     for (unsigned i = 0; i < p->n; i++) {
-        struct json_object *f = facts(&p->asked[i]);
+        struct json_object *f = witness_facts(&p->asked[i]);
 
         if (f == NULL) {
             continue;
         }
         if (out_bool(f, "own")) {
-            return refuse(c, p, p->asked[i].host, "it is a share that the node itself exports");
+            return refuse_dependent_storage(c, p, p->asked[i].host,
+                                            "it is a share that the node itself exports");
         }
         if (network && !out_bool(f, "network")) {
-            return refuse(c, p, p->asked[i].host,
-                          "it is that node's own disk, which the other nodes access over the network");
+            return refuse_dependent_storage(
+                c, p, p->asked[i].host,
+                "it is that node's own disk, which the other nodes access over the network");
         }
         if (i == 0 && strcmp(out_text(f, "type"), "fuse.glusterfs") == 0) {
             cli_note(c,
@@ -128,7 +130,7 @@ static struct json_object *make_request(const char *where)
     return request;
 }
 
-int witness_check_place(struct cli *c, const char *where)
+int witness_check_location(struct cli *c, const char *where)
 {
     struct json_object *list = NULL, *nodes, *request = make_request(where);
     struct place p = {.where = where};
@@ -142,12 +144,12 @@ int witness_check_place(struct cli *c, const char *where)
 
         if (strcmp(out_text(n, "state"), "online") == 0) {
             p.asked[p.n++] = (struct asked){
-                .host = name, .way = ask_is_here(name) ? ASK_HERE : ASK_CLUSTER, .request = request};
+                .host = name, .way = ask_is_local_host(name) ? ASK_HERE : ASK_CLUSTER, .request = request};
         }
     }
     if (rc == 0 && p.n > 0) {
         ask_hosts("inspect", p.asked, p.n, ASK_MS);
-        rc = where[0] == '/' ? judge_device(c, &p) : judge_volume(c, &p);
+        rc = where[0] == '/' ? check_witness_device(c, &p) : check_witness_volume(c, &p);
     }
     for (unsigned i = 0; i < p.n; i++) {
         json_object_put(p.asked[i].result);

@@ -8,20 +8,20 @@
 #include "output/output.h"
 #include "common/units.h"
 
-static const char *value(struct json_object *o, const char *key, const char *otherwise)
+static const char *text_or(struct json_object *o, const char *key, const char *otherwise)
 {
     return out_is_null(o, key) ? otherwise : out_text(o, key);
 }
 
-static bool differs(struct json_object *a, struct json_object *b, const char *key)
+static bool member_differs(struct json_object *a, struct json_object *b, const char *key)
 {
-    return strcmp(value(a, key, ""), value(b, key, "")) != 0;
+    return strcmp(text_or(a, key, ""), text_or(b, key, "")) != 0;
 }
 
 /* Compares one replication direction of a site: receiving (member "volume") or sending (member
  * "addresses"). */
-static void diff_way(struct changes *d, const char *name, struct json_object *now, struct json_object *wanted,
-                     const char *member, const char *command)
+static void diff_site_direction(struct changes *d, const char *name, struct json_object *now,
+                                struct json_object *wanted, const char *member, const char *command)
 {
     struct json_object *args;
     struct change *c;
@@ -29,12 +29,12 @@ static void diff_way(struct changes *d, const char *name, struct json_object *no
     if (!diff_settings_differ(&site_type, command, now, wanted)) {
         return;
     }
-    args = client_args("site", name, "peer", value(wanted, "authority", NULL), "share",
+    args = client_args("site", name, "peer", text_or(wanted, "authority", NULL), "share",
                        strcmp(member, "volume") == 0 ? "0" : NULL, NULL);
     c = diff_change(d, now != NULL ? '~' : '+', "site", name, command,
                     diff_with_fields(args, &site_type, command, wanted));
-    (void)snprintf(c->text, sizeof c->text, "%s %s -> %s", member, value(now, member, "none"),
-                   value(wanted, member, "none"));
+    (void)snprintf(c->text, sizeof c->text, "%s %s -> %s", member, text_or(now, member, "none"),
+                   text_or(wanted, member, "none"));
     if (out_is_null(wanted, member)) {
         (void)snprintf(
             c->refusal, sizeof c->refusal,
@@ -56,15 +56,15 @@ void diff_sites(struct changes *d, struct json_object *now, struct json_object *
         const char *name = json_object_iter_peek_name(&it);
         struct json_object *w = json_object_iter_peek_value(&it), *n = out_get(out_get(now, "sites"), name);
 
-        diff_way(d, name, n, w, "addresses", "site add");
-        diff_way(d, name, n, w, "volume", "site accept");
+        diff_site_direction(d, name, n, w, "addresses", "site add");
+        diff_site_direction(d, name, n, w, "volume", "site accept");
     }
 }
 
 /* Whether the replica must be recreated, because its site and disks cannot be changed in place. */
-static bool begins_anew(struct json_object *now, struct json_object *wanted)
+static bool needs_recreation(struct json_object *now, struct json_object *wanted)
 {
-    return wanted != NULL && (differs(now, wanted, "site") || differs(now, wanted, "disks"));
+    return wanted != NULL && (member_differs(now, wanted, "site") || member_differs(now, wanted, "disks"));
 }
 
 void diff_replicas_removed(struct changes *d, struct json_object *now, struct json_object *wanted)
@@ -75,19 +75,19 @@ void diff_replicas_removed(struct changes *d, struct json_object *now, struct js
         struct json_object *n = json_object_iter_peek_value(&it),
                            *w = out_get(out_get(wanted, "replicas"), name);
 
-        if (w == NULL || begins_anew(n, w) || diff_vm_leaves(name, now, wanted)) {
+        if (w == NULL || needs_recreation(n, w) || diff_vm_leaves(name, now, wanted)) {
             diff_change(d, '-', "replica", name, "replica remove", client_args("vm", name, NULL))->replaced =
                 w != NULL;
         }
     }
 }
 
-static bool is_kept_otherwise(struct json_object *now, struct json_object *wanted)
+static bool replica_options_differ(struct json_object *now, struct json_object *wanted)
 {
     static const char *const how[] = {"every_ms", "points", "limit", "hours", "address"};
 
     for (size_t i = 0; i < sizeof how / sizeof how[0]; i++) {
-        if (differs(now, wanted, how[i])) {
+        if (member_differs(now, wanted, how[i])) {
             return true;
         }
     }
@@ -97,7 +97,7 @@ static bool is_kept_otherwise(struct json_object *now, struct json_object *wante
 static void diff_paused(struct changes *d, const char *name, struct json_object *now,
                         struct json_object *wanted)
 {
-    if (differs(now, wanted, "paused")) {
+    if (member_differs(now, wanted, "paused")) {
         (void)diff_change(d, '~', "replica", name,
                           out_is_null(wanted, "paused") ? "replica resume" : "replica pause",
                           client_args("vm", name, NULL));
@@ -114,15 +114,15 @@ void diff_replicas(struct changes *d, struct json_object *now, struct json_objec
         struct json_object *args;
         struct change *c;
 
-        if (n != NULL && (begins_anew(n, w) || diff_vm_leaves(name, now, wanted))) {
+        if (n != NULL && (needs_recreation(n, w) || diff_vm_leaves(name, now, wanted))) {
             n = NULL;
         }
-        if (n == NULL || is_kept_otherwise(n, w)) {
-            args = client_args("vm", name, "points", value(w, "points", "0"), "limit", value(w, "limit", "0"),
-                               "hours", value(w, "hours", ""), "address", value(w, "address", ""), "every_ms",
-                               value(w, "every_ms", NULL), NULL);
+        if (n == NULL || replica_options_differ(n, w)) {
+            args = client_args("vm", name, "points", text_or(w, "points", "0"), "limit",
+                               text_or(w, "limit", "0"), "hours", text_or(w, "hours", ""), "address",
+                               text_or(w, "address", ""), "every_ms", text_or(w, "every_ms", NULL), NULL);
             if (n == NULL) {
-                put_text(args, "site", value(w, "site", ""));
+                put_text(args, "site", text_or(w, "site", ""));
             }
             if (n == NULL && !out_is_null(w, "disks")) {
                 put_text(args, "disks", out_text(w, "disks"));

@@ -95,7 +95,7 @@ static void drop_uuid(xmlDoc *doc)
 }
 
 /* Normalizes the UUID with domain_uuid(), as the cluster does. Removes an empty or invalid UUID. */
-static void tidy_uuid(xmlDoc *doc)
+static void normalize_uuid(xmlDoc *doc)
 {
     xmlNode *n = find_uuid(doc);
     xmlChar *text = n ? xmlNodeGetContent(n) : NULL;
@@ -109,7 +109,7 @@ static void tidy_uuid(xmlDoc *doc)
     xmlFree(text);
 }
 
-static xmlNode *next_card(xmlNode *n)
+static xmlNode *next_interface(xmlNode *n)
 {
     while (n != NULL && (n->type != XML_ELEMENT_NODE || !xmlStrEqual(n->name, X("interface")))) {
         n = n->next;
@@ -118,13 +118,13 @@ static xmlNode *next_card(xmlNode *n)
 }
 
 /* Ignores a MAC address that only one of two matching interfaces has, because the cluster generated it. */
-static void drop_drawn_macs(xmlDoc *x, xmlDoc *y)
+static void drop_generated_macs(xmlDoc *x, xmlDoc *y)
 {
     xmlNode *dx = xml_child(xmlDocGetRootElement(x), "devices", true),
             *dy = xml_child(xmlDocGetRootElement(y), "devices", true);
-    xmlNode *a = next_card(dx ? dx->children : NULL), *b = next_card(dy ? dy->children : NULL);
+    xmlNode *a = next_interface(dx ? dx->children : NULL), *b = next_interface(dy ? dy->children : NULL);
 
-    for (; a != NULL && b != NULL; a = next_card(a->next), b = next_card(b->next)) {
+    for (; a != NULL && b != NULL; a = next_interface(a->next), b = next_interface(b->next)) {
         xmlNode *mac_a = xml_child(a, "mac", true), *mac_b = xml_child(b, "mac", true);
         bool named_a = mac_a != NULL && xmlHasProp(mac_a, X("address")) != NULL,
              named_b = mac_b != NULL && xmlHasProp(mac_b, X("address")) != NULL;
@@ -145,16 +145,16 @@ bool config_same_domain(const char *a, const char *b)
     bool same = false;
 
     if (x != NULL && y != NULL) {
-        tidy_uuid(x);
-        tidy_uuid(y);
+        normalize_uuid(x);
+        normalize_uuid(y);
         if (find_uuid(x) == NULL || find_uuid(y) == NULL) {
             drop_uuid(x);
             drop_uuid(y);
         }
-        drop_drawn_macs(x, y);
-        machine_resolve_as(y, x);
-        firmware_strip(x);
-        firmware_strip(y);
+        drop_generated_macs(x, y);
+        machine_resolve_alias(y, x);
+        firmware_strip_paths(x);
+        firmware_strip_paths(y);
         make_all_absolute(xmlDocGetRootElement(x));
         make_all_absolute(xmlDocGetRootElement(y));
         same = xmlC14NDocDumpMemory(x, NULL, XML_C14N_1_0, NULL, 1, &text_x) >= 0 &&

@@ -64,7 +64,7 @@ xmlNode *config_copy_domain(xmlNode *domain, xmlDoc *to)
 
 /* ---- compact output, because libxml2 escapes more than necessary and can lengthen the text ---- */
 
-static void put(struct buf *b, const void *text)
+static void append_string(struct buf *b, const void *text)
 {
     if (text != NULL) {
         buf_raw(b, text, strlen(text));
@@ -78,11 +78,11 @@ static void put_escaped(struct buf *b, const xmlChar *text, char quote)
         bool ends_cdata = *at == '>' && b->len >= 2 && memcmp(b->data + b->len - 2, "]]", 2) == 0;
 
         if (*at == '&' || *at == '<') {
-            put(b, *at == '&' ? "&amp;" : "&lt;");
+            append_string(b, *at == '&' ? "&amp;" : "&lt;");
         } else if (quote == 0 && ends_cdata) {
-            put(b, "&gt;");
+            append_string(b, "&gt;");
         } else if (*at == '\r' || (quote != 0 && (*at == (xmlChar)quote || *at == '\n' || *at == '\t'))) {
-            put(b, cli_format("&#%d;", *at).text);
+            append_string(b, cli_format("&#%d;", *at).text);
         } else {
             buf_u8(b, *at);
         }
@@ -91,10 +91,10 @@ static void put_escaped(struct buf *b, const xmlChar *text, char quote)
 
 static void put_name(struct buf *b, const char *before, const xmlChar *prefix, const xmlChar *name)
 {
-    put(b, before);
-    put(b, prefix);
-    put(b, prefix != NULL && name != NULL ? ":" : "");
-    put(b, name);
+    append_string(b, before);
+    append_string(b, prefix);
+    append_string(b, prefix != NULL && name != NULL ? ":" : "");
+    append_string(b, name);
 }
 
 static void put_value(struct buf *b, const xmlChar *value)
@@ -120,10 +120,10 @@ static void put_node(struct buf *b, const xmlNode *n)
     } else if (n->type == XML_PI_NODE) {
         put_name(b, "<?", NULL, n->name);
         put_name(b, n->content != NULL ? " " : "", NULL, n->content);
-        put(b, "?>");
+        append_string(b, "?>");
     } else if (n->type != XML_ELEMENT_NODE) {
         put_name(b, n->type == XML_COMMENT_NODE ? "<!--" : "<![CDATA[", NULL, n->content);
-        put(b, n->type == XML_COMMENT_NODE ? "-->" : "]]>");
+        append_string(b, n->type == XML_COMMENT_NODE ? "-->" : "]]>");
     } else {
         put_name(b, "<", n->ns != NULL ? n->ns->prefix : NULL, n->name);
         for (const xmlNs *ns = n->nsDef; ns != NULL; ns = ns->next) {
@@ -134,14 +134,14 @@ static void put_node(struct buf *b, const xmlNode *n)
             put_name(b, " ", a->ns != NULL ? a->ns->prefix : NULL, a->name);
             put_value(b, a->children != NULL ? a->children->content : NULL);
         }
-        put(b, n->children != NULL ? ">" : "/");
+        append_string(b, n->children != NULL ? ">" : "/");
         for (const xmlNode *child = n->children; child != NULL; child = child->next) {
             put_node(b, child);
         }
         if (n->children != NULL) {
             put_name(b, "</", n->ns != NULL ? n->ns->prefix : NULL, n->name);
         }
-        put(b, ">");
+        append_string(b, ">");
     }
 }
 
@@ -162,7 +162,7 @@ char *config_domain_text(xmlNode *domain)
         strip_layout(xmlDocGetRootElement(doc), false);
         put_node(&b, xmlDocGetRootElement(doc));
     } else {
-        put(&b, laid_out);
+        append_string(&b, laid_out);
     }
     text = b.len > 0 && !b.failed ? strndup((const char *)b.data, b.len) : NULL;
     xmlFree(laid_out);

@@ -14,7 +14,7 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-static xmlNode *add(xmlNode *parent, const char *element, const char *name, const char *value)
+static xmlNode *add_element(xmlNode *parent, const char *element, const char *name, const char *value)
 {
     xmlNode *n = xmlNewChild(parent, NULL, X(element), NULL);
 
@@ -34,15 +34,15 @@ static void add_pairs(xmlNode *parent, const char *element, struct json_object *
 {
     JSON_EACH(pairs, it)
     {
-        (void)add(parent, element, json_object_iter_peek_name(&it),
-                  json_object_get_string(json_object_iter_peek_value(&it)));
+        (void)add_element(parent, element, json_object_iter_peek_name(&it),
+                          json_object_get_string(json_object_iter_peek_value(&it)));
     }
 }
 
 static void add_names(xmlNode *parent, const char *element, struct json_object *names)
 {
     for (size_t i = 0; i < out_length(names); i++) {
-        (void)add(parent, element, text_at(names, i), NULL);
+        (void)add_element(parent, element, text_at(names, i), NULL);
     }
 }
 
@@ -57,11 +57,11 @@ static void add_agents(xmlNode *volume, struct json_object *words)
         char key[128];
 
         if (ocf_agents_is_name(word) || agent == NULL) {
-            agent = add(volume, "agent", word, NULL);
+            agent = add_element(volume, "agent", word, NULL);
             continue;
         }
         (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(word, "="), word);
-        (void)add(agent, "parameter", key, value != NULL ? value + 1 : "");
+        (void)add_element(agent, "parameter", key, value != NULL ? value + 1 : "");
     }
 }
 
@@ -96,12 +96,12 @@ static void add_part(xmlNode *root, struct json_object *model, const struct conf
     if (part->optional && json_object_object_length(objects) == 0) {
         return;
     }
-    list = add(root, part->list, NULL, NULL);
+    list = add_element(root, part->list, NULL, NULL);
     JSON_EACH(objects, it)
     {
         struct json_object *o = json_object_iter_peek_value(&it);
-        xmlNode *n =
-            add(list, part->element, part != &config_rules ? json_object_iter_peek_name(&it) : NULL, NULL);
+        xmlNode *n = add_element(list, part->element,
+                                 part != &config_rules ? json_object_iter_peek_name(&it) : NULL, NULL);
 
         for (const char *at = part->first; at != NULL && list_next(&at, name);) {
             add_attribute(n, o, name);
@@ -117,12 +117,12 @@ static void add_part(xmlNode *root, struct json_object *model, const struct conf
 
 static void add_vms(xmlNode *root, struct json_object *vms)
 {
-    xmlNode *list = add(root, "vms", NULL, NULL);
+    xmlNode *list = add_element(root, "vms", NULL, NULL);
 
     JSON_EACH(vms, it)
     {
         struct json_object *o = json_object_iter_peek_value(&it);
-        xmlNode *n = add(list, "vm", json_object_iter_peek_name(&it), NULL);
+        xmlNode *n = add_element(list, "vm", json_object_iter_peek_name(&it), NULL);
         xmlDoc *domain = xml_read(get_text(o, "xml"), strlen(get_text(o, "xml")), "domain XML", NULL);
 
         (void)xmlNewProp(n, X("wanted"), X(out_text(o, "wanted")));
@@ -136,7 +136,7 @@ static void add_vms(xmlNode *root, struct json_object *vms)
 
 static void add_origin(xmlNode *root, struct json_object *origin)
 {
-    xmlNode *n = add(root, "origin", NULL, NULL);
+    xmlNode *n = add_element(root, "origin", NULL, NULL);
 
     (void)xmlNewProp(n, X("manager"), X(out_text(origin, "manager")));
     add_names(n, "node", out_get(origin, "nodes"));
@@ -160,12 +160,12 @@ char *config_to_xml(struct json_object *model, const char *cluster)
     if (out_get(model, "origin") != NULL) {
         add_origin(root, out_get(model, "origin"));
     }
-    add_pairs(add(root, "options", NULL, NULL), "option", out_get(model, "options"));
+    add_pairs(add_element(root, "options", NULL, NULL), "option", out_get(model, "options"));
     add_part(root, model, &config_volumes);
     if (out_get(model, "witness") != NULL) {
         const char *place = out_text(model, "witness");
 
-        (void)xmlNewProp(add(root, "witness", NULL, NULL), X(place[0] == '/' ? "device" : "volume"),
+        (void)xmlNewProp(add_element(root, "witness", NULL, NULL), X(place[0] == '/' ? "device" : "volume"),
                          X(place));
     }
     add_part(root, model, &config_fences);

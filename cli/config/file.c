@@ -478,7 +478,7 @@ static void finish_volume(struct loader *l, xmlNode *n, struct json_object *o)
             len--;
         }
         put_json(o, "source", json_object_new_string_len(given, (int)len));
-    } else if (net_source(given, served) == NULL) {
+    } else if (net_source_normalize(given, served) == NULL) {
         put_text(o, "source", served);
     }
 }
@@ -543,7 +543,7 @@ static void check_order(struct loader *l, const xmlNode *vms)
 {
     char why[256];
 
-    if (order_is_wrong(out_get(l->model, "vms"), why, sizeof why)) {
+    if (order_is_invalid(out_get(l->model, "vms"), why, sizeof why)) {
         fail_at(l, vms, "start_after: %s", why);
         json_object_object_del(l->file->lines, "VM"); /* a trial would report the same again */
     }

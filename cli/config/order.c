@@ -12,7 +12,7 @@ struct order {
 
 /* Appends a VM after its dependencies. The VM is removed from `left` first, so that a cycle stops the
  * recursion. */
-static void place(struct order *o, const char *name)
+static void append_in_order(struct order *o, const char *name)
 {
     const char *at = get_text(o->after, name);
     char first[NAME_SIZE];
@@ -22,7 +22,7 @@ static void place(struct order *o, const char *name)
     }
     json_object_object_del(o->left, name);
     while (at != NULL && list_next(&at, first)) {
-        place(o, first);
+        append_in_order(o, first);
     }
     append_text(o->out, name);
 }
@@ -35,7 +35,7 @@ struct json_object *order_names(struct json_object *names, struct json_object *a
         put_bool(o.left, text_at(names, i), true);
     }
     for (size_t i = 0; i < out_length(names); i++) {
-        place(&o, text_at(names, i));
+        append_in_order(&o, text_at(names, i));
     }
     json_object_put(names);
     json_object_put(after);
@@ -52,21 +52,22 @@ const char *order_after(struct json_object *vm)
 
 /* Whether `goal` is reachable from `from` through start_after settings. `been` holds the VMs already
  * visited. */
-static bool leads_to(struct json_object *vms, const char *from, const char *goal, struct json_object *been)
+static bool depends_on(struct json_object *vms, const char *from, const char *goal, struct json_object *been)
 {
     const char *at = order_after(out_get(vms, from));
     char first[NAME_SIZE];
 
     put_bool(been, from, true);
     while (list_next(&at, first)) {
-        if (strcmp(first, goal) == 0 || (out_get(been, first) == NULL && leads_to(vms, first, goal, been))) {
+        if (strcmp(first, goal) == 0 ||
+            (out_get(been, first) == NULL && depends_on(vms, first, goal, been))) {
             return true;
         }
     }
     return false;
 }
 
-bool order_is_wrong(struct json_object *vms, char *why, size_t size)
+bool order_is_invalid(struct json_object *vms, char *why, size_t size)
 {
     why[0] = '\0';
     JSON_EACH(vms, it)
@@ -82,7 +83,7 @@ bool order_is_wrong(struct json_object *vms, char *why, size_t size)
                     why, size,
                     "VM '%s' is set to start after VM '%s', which is not defined in the configuration", name,
                     first);
-            } else if (strcmp(first, name) == 0 || leads_to(vms, first, name, been)) {
+            } else if (strcmp(first, name) == 0 || depends_on(vms, first, name, been)) {
                 (void)snprintf(why, size, "circular dependency: VM '%s' starts after VM '%s', and vice versa",
                                name, first);
             }

@@ -13,7 +13,7 @@ struct json_object *order_names(struct json_object *names, struct json_object *a
 const char *order_after(struct json_object *vm);
 /* Returns true, with the reason in `why`, if a configuration's start_after settings name an undefined VM
  * or form a cycle. */
-bool order_is_wrong(struct json_object *vms, char *why, size_t size);
+bool order_is_invalid(struct json_object *vms, char *why, size_t size);
 /* Like order_names(), but takes the start_after lists from `vms`, the reply to `vm list` (borrowed). */
 struct json_object *order_listed(struct json_object *names, struct json_object *vms);
 

@@ -39,7 +39,7 @@ struct shape {
     unsigned n;
 };
 
-static bool is(const xmlNode *n, const char *name)
+static bool has_name(const xmlNode *n, const char *name)
 {
     return xmlStrEqual(n->name, X(name));
 }
@@ -50,7 +50,7 @@ static const char *text_of(const xmlNode *children)
     return children != NULL && children->content != NULL ? (const char *)children->content : "";
 }
 
-static const char *property(const xmlNode *n, const char *name)
+static const char *attribute_value(const xmlNode *n, const char *name)
 {
     const xmlAttr *a = xmlHasProp(n, X(name));
 
@@ -59,18 +59,18 @@ static const char *property(const xmlNode *n, const char *name)
 
 static const char *name_of(const xmlNode *pattern)
 {
-    const char *name = property(pattern, "name");
+    const char *name = attribute_value(pattern, "name");
 
     return name != NULL ? name : "";
 }
 
 /* Follows a <ref> to its <define>. */
-static xmlNode *resolve(xmlNode *pattern)
+static xmlNode *resolve_ref(xmlNode *pattern)
 {
-    if (is(pattern, "ref")) {
+    if (has_name(pattern, "ref")) {
         EACH_CHILD(xmlDocGetRootElement(pattern->doc), n)
         {
-            if (is(n, "define") && xmlStrEqual(X(name_of(n)), X(name_of(pattern)))) {
+            if (has_name(n, "define") && xmlStrEqual(X(name_of(n)), X(name_of(pattern)))) {
                 return n;
             }
         }
@@ -80,10 +80,10 @@ static xmlNode *resolve(xmlNode *pattern)
 
 /* ---- values ---- */
 
-static bool fits_data(xmlNode *data, const char *value)
+static bool data_pattern_allows(xmlNode *data, const char *value)
 {
     xmlSchemaType *type =
-        xmlSchemaGetPredefinedType(X(property(data, "type")), X("http://www.w3.org/2001/XMLSchema"));
+        xmlSchemaGetPredefinedType(X(attribute_value(data, "type")), X("http://www.w3.org/2001/XMLSchema"));
     bool fits = xmlSchemaValidatePredefinedType(type, X(value), NULL) == 0;
 
     EACH_CHILD(data, param)
@@ -106,27 +106,29 @@ static bool fits_data(xmlNode *data, const char *value)
 
 /* Whether the pattern allows the value. Also appends the allowed values to `allowed`, unless that is NULL. */
 /* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
-static bool fits(xmlNode *pattern, const char *value, struct json_object *allowed)
+static bool pattern_allows(xmlNode *pattern, const char *value, struct json_object *allowed)
 {
-    bool found = is(pattern, "text");
+    bool found = has_name(pattern, "text");
 
-    if (is(pattern, "value") || is(pattern, "data")) {
-        const char *text = is(pattern, "value") ? text_of(pattern->children) : property(pattern, "expected");
+    if (has_name(pattern, "value") || has_name(pattern, "data")) {
+        const char *text =
+            has_name(pattern, "value") ? text_of(pattern->children) : attribute_value(pattern, "expected");
 
         if (allowed != NULL && text != NULL && !out_has(allowed, text)) {
             append_text(allowed, text);
         }
-        return is(pattern, "value") ? xmlStrEqual(X(value), X(text)) : fits_data(pattern, value);
+        return has_name(pattern, "value") ? xmlStrEqual(X(value), X(text))
+                                          : data_pattern_allows(pattern, value);
     }
-    EACH_CHILD(resolve(pattern), n)
+    EACH_CHILD(resolve_ref(pattern), n)
     {
-        found = fits(n, value, allowed) || found;
+        found = pattern_allows(n, value, allowed) || found;
     }
     return found;
 }
 
 /* Joins the words as "a, b or c". */
-static struct cli_text either(struct json_object *words)
+static struct cli_text join_with_or(struct json_object *words)
 {
     struct cli_text list = {""};
 
@@ -141,7 +143,7 @@ static struct cli_text either(struct json_object *words)
 static struct part *find_part(struct shape *s, const char *kind, const xmlChar *name)
 {
     for (unsigned i = 0; i < s->n; i++) {
-        if (is(s->part[i].pattern, kind) && xmlStrEqual(X(name_of(s->part[i].pattern)), name)) {
+        if (has_name(s->part[i].pattern, kind) && xmlStrEqual(X(name_of(s->part[i].pattern)), name)) {
             return &s->part[i];
         }
     }
@@ -150,18 +152,18 @@ static struct part *find_part(struct shape *s, const char *kind, const xmlChar *
 
 /* Returns the alternative of a <choice> that the element selects, or NULL. Each alternative begins with
  * the attribute that selects it. */
-static xmlNode *choose(struct shape *s, xmlNode *choice)
+static xmlNode *select_alternative(struct shape *s, xmlNode *choice)
 {
     AUTO_JSON struct json_object *names = json_object_new_array();
     bool present = false;
 
     EACH_CHILD(choice, alternative)
     {
-        xmlNode *first = is(alternative, "group") ? xmlFirstElementChild(alternative) : alternative;
-        const char *value = property(s->element, name_of(first));
+        xmlNode *first = has_name(alternative, "group") ? xmlFirstElementChild(alternative) : alternative;
+        const char *value = attribute_value(s->element, name_of(first));
         struct cli_text name = cli_format("'%s'", name_of(first));
 
-        if (value != NULL && fits(first, value, NULL)) {
+        if (value != NULL && pattern_allows(first, value, NULL)) {
             return alternative;
         }
         present = present || value != NULL;
@@ -171,18 +173,19 @@ static xmlNode *choose(struct shape *s, xmlNode *choice)
     }
     if (!present) {
         config_fault(s->file, xmlGetLineNo(s->element), "", "<%s> needs the attribute %s", s->element->name,
-                     either(names).text);
+                     join_with_or(names).text);
     }
     return NULL;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
-static void collect(struct shape *s, xmlNode *pattern, unsigned min, unsigned max)
+static void collect_allowed_parts(struct shape *s, xmlNode *pattern, unsigned min, unsigned max)
 {
-    xmlNode *chosen = is(pattern, "choice") ? choose(s, pattern) : NULL;
+    xmlNode *chosen = has_name(pattern, "choice") ? select_alternative(s, pattern) : NULL;
 
-    if (is(pattern, "attribute") || is(pattern, "element")) {
-        struct part *same = is(pattern, "element") ? find_part(s, "element", X(name_of(pattern))) : NULL;
+    if (has_name(pattern, "attribute") || has_name(pattern, "element")) {
+        struct part *same =
+            has_name(pattern, "element") ? find_part(s, "element", X(name_of(pattern))) : NULL;
 
         if (same != NULL) {
             *same = (struct part){same->pattern, same->min + min, UINT_MAX};
@@ -190,28 +193,30 @@ static void collect(struct shape *s, xmlNode *pattern, unsigned min, unsigned ma
             s->part[s->n++] = (struct part){pattern, min, max};
         }
     } else if (chosen != NULL) {
-        collect(s, chosen, min, max);
+        collect_allowed_parts(s, chosen, min, max);
     } else {
-        min = is(pattern, "optional") || is(pattern, "zeroOrMore") || is(pattern, "choice") ? 0 : min;
-        max = is(pattern, "zeroOrMore") || is(pattern, "oneOrMore") ? UINT_MAX : max;
-        EACH_CHILD(resolve(pattern), n)
+        min = has_name(pattern, "optional") || has_name(pattern, "zeroOrMore") || has_name(pattern, "choice")
+                  ? 0
+                  : min;
+        max = has_name(pattern, "zeroOrMore") || has_name(pattern, "oneOrMore") ? UINT_MAX : max;
+        EACH_CHILD(resolve_ref(pattern), n)
         {
-            collect(s, n, min, max);
+            collect_allowed_parts(s, n, min, max);
         }
     }
 }
 
-static void say_unknown(struct shape *s, const xmlNode *at, const char *kind, const xmlChar *name)
+static void report_unknown(struct shape *s, const xmlNode *at, const char *kind, const xmlChar *name)
 {
     AUTO_JSON struct json_object *names = json_object_new_array();
 
     for (unsigned i = 0; i < s->n; i++) {
-        if (is(s->part[i].pattern, kind) && !out_has(names, name_of(s->part[i].pattern))) {
+        if (has_name(s->part[i].pattern, kind) && !out_has(names, name_of(s->part[i].pattern))) {
             append_text(names, name_of(s->part[i].pattern));
         }
     }
     config_fault(s->file, xmlGetLineNo(at), "", "%s '%s' is not allowed in this <%s>%s%s", kind, name,
-                 s->element->name, out_length(names) > 0 ? ": expected " : "", either(names).text);
+                 s->element->name, out_length(names) > 0 ? ": expected " : "", join_with_or(names).text);
 }
 
 /* ---- explaining errors ---- */
@@ -220,24 +225,24 @@ static void explain_attribute(struct shape *s, const xmlAttr *a)
 {
     AUTO_JSON struct json_object *allowed = json_object_new_array();
     const char *value = text_of(a->children);
-    bool good = false, secret = is(s->element, "parameter") && xmlStrEqual(a->name, X("value"));
+    bool good = false, secret = has_name(s->element, "parameter") && xmlStrEqual(a->name, X("value"));
 
     if (a->ns != NULL || find_part(s, "attribute", a->name) == NULL) {
-        say_unknown(s, s->element, "attribute", a->name);
+        report_unknown(s, s->element, "attribute", a->name);
         return;
     }
     for (unsigned i = 0; i < s->n; i++) {
         xmlNode *pattern = s->part[i].pattern;
 
-        if (is(pattern, "attribute") && xmlStrEqual(X(name_of(pattern)), a->name)) {
-            good = fits(pattern, value, allowed) || good;
+        if (has_name(pattern, "attribute") && xmlStrEqual(X(name_of(pattern)), a->name)) {
+            good = pattern_allows(pattern, value, allowed) || good;
         }
     }
     if (!good) {
         config_fault(s->file, xmlGetLineNo(s->element), "",
                      "invalid value%s for attribute '%s' of <%s>: expected %s",
                      secret ? "" : cli_format(" '%.100s'", out_clean(value)).text, a->name, s->element->name,
-                     either(allowed).text);
+                     join_with_or(allowed).text);
     }
 }
 
@@ -247,19 +252,19 @@ static void explain_count(struct shape *s, const struct part *p)
     long line = xmlGetLineNo(s->element);
     unsigned count = 0;
 
-    if (is(p->pattern, "attribute")) {
-        if (p->min > 0 && property(s->element, name) == NULL) {
+    if (has_name(p->pattern, "attribute")) {
+        if (p->min > 0 && attribute_value(s->element, name) == NULL) {
             AUTO_JSON struct json_object *allowed = json_object_new_array();
 
-            (void)fits(p->pattern, "", allowed);
+            (void)pattern_allows(p->pattern, "", allowed);
             config_fault(s->file, line, "", "<%s> needs the attribute '%s'%s%s", s->element->name, name,
-                         out_length(allowed) > 0 ? ": " : "", either(allowed).text);
+                         out_length(allowed) > 0 ? ": " : "", join_with_or(allowed).text);
         }
         return;
     }
     EACH_CHILD(s->element, n)
     {
-        if (is(n, name) && count++ == p->max) {
+        if (has_name(n, name) && count++ == p->max) {
             config_fault(s->file, xmlGetLineNo(n), "", "<%s> may contain only one <%s>", s->element->name,
                          name);
         }
@@ -271,14 +276,14 @@ static void explain_count(struct shape *s, const struct part *p)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): the depth is that of the built-in schema */
-static void explain(struct config_file *f, xmlNode *element, xmlNode *pattern)
+static void explain_element(struct config_file *f, xmlNode *element, xmlNode *pattern)
 {
     struct shape s = {.file = f, .element = element};
     const struct part *last = NULL;
 
     EACH_CHILD(pattern, n)
     {
-        collect(&s, n, 1, 1);
+        collect_allowed_parts(&s, n, 1, 1);
     }
     for (const xmlAttr *a = element->properties; a != NULL; a = a->next) {
         explain_attribute(&s, a);
@@ -292,13 +297,13 @@ static void explain(struct config_file *f, xmlNode *element, xmlNode *pattern)
         if (n->type == XML_TEXT_NODE && !xmlIsBlankNode(n)) {
             config_fault(f, xmlGetLineNo(element), "", "<%s> must not contain text", element->name);
         } else if (n->type == XML_ELEMENT_NODE && p == NULL) {
-            say_unknown(&s, n, "element", n->name);
+            report_unknown(&s, n, "element", n->name);
         } else if (p != NULL && last != NULL && p < last) {
             config_fault(f, xmlGetLineNo(n), "", "<%s> must come before <%s>", n->name,
                          name_of(last->pattern));
         }
-        if (p != NULL && !is(n, "domain")) { /* a domain may contain anything */
-            explain(f, n, p->pattern);
+        if (p != NULL && !has_name(n, "domain")) { /* a domain may contain anything */
+            explain_element(f, n, p->pattern);
         }
         last = p != NULL ? p : last;
     }
@@ -308,14 +313,15 @@ static void explain_document(struct config_file *f, xmlNode *root)
 {
     xmlDoc *grammar = xml_read((const char *)configuration_rng, sizeof configuration_rng, "schema", NULL);
 
-    if (!is(root, "configuration")) {
+    if (!has_name(root, "configuration")) {
         config_fault(f, xmlGetLineNo(root), HINT, "the root element is <%s>, but must be <configuration>",
                      root->name);
     } else if (root->ns != NULL) {
         config_fault(f, xmlGetLineNo(root), "remove its xmlns attribute",
                      "<configuration> must not be in an XML namespace");
     } else if (grammar != NULL) {
-        explain(f, root, xmlFirstElementChild(xml_child(xmlDocGetRootElement(grammar), "start", false)));
+        explain_element(f, root,
+                        xmlFirstElementChild(xml_child(xmlDocGetRootElement(grammar), "start", false)));
     }
     xmlFreeDoc(grammar);
 }
@@ -327,7 +333,7 @@ struct first_error {
     char text[300];
 };
 
-static void keep_first(void *ctx, xmlErrorPtr e)
+static void keep_first_error(void *ctx, xmlErrorPtr e)
 {
     struct first_error *first = ctx;
     const xmlNode *n = e->node;
@@ -339,7 +345,7 @@ static void keep_first(void *ctx, xmlErrorPtr e)
 }
 
 /* Returns the schema, which is compiled on first use and cached. */
-static xmlRelaxNG *schema(void)
+static xmlRelaxNG *compiled_schema(void)
 {
     static xmlRelaxNG *compiled;
     xmlRelaxNGParserCtxt *parser;
@@ -354,14 +360,14 @@ static xmlRelaxNG *schema(void)
 
 bool config_fits_schema(struct config_file *f, xmlDoc *doc)
 {
-    xmlRelaxNGValidCtxt *valid = schema() != NULL ? xmlRelaxNGNewValidCtxt(schema()) : NULL;
+    xmlRelaxNGValidCtxt *valid = compiled_schema() != NULL ? xmlRelaxNGNewValidCtxt(compiled_schema()) : NULL;
     struct first_error first = {0, ""};
     bool good;
 
     if (valid == NULL) {
         abort();
     }
-    xmlRelaxNGSetValidStructuredErrors(valid, keep_first, &first);
+    xmlRelaxNGSetValidStructuredErrors(valid, keep_first_error, &first);
     good = xmlRelaxNGValidateDoc(valid, doc) == 0;
     xmlRelaxNGFreeValidCtxt(valid);
     if (!good) {

@@ -18,7 +18,7 @@ struct attempt {
 };
 
 /* Whether the error only reports a missing object whose own change has already failed. */
-static bool is_consequence(const struct attempt *a, const struct err *err)
+static bool is_follow_up_error(const struct attempt *a, const struct err *err)
 {
     const char *end = strstr(err->msg, "' does not exist");
 
@@ -32,7 +32,7 @@ static bool is_consequence(const struct attempt *a, const struct err *err)
 
 /* Runs one change on the private state. Returns false, and records the reason in `x`, if the change is
  * refused. */
-static bool run(struct attempt *a, struct change *x)
+static bool try_change(struct attempt *a, struct change *x)
 {
     struct errs all;
 
@@ -42,7 +42,7 @@ static bool run(struct attempt *a, struct change *x)
     for (unsigned i = 0; i < all.n; i++) {
         size_t len = strlen(x->refusal);
 
-        if (is_consequence(a, &all.v[i])) {
+        if (is_follow_up_error(a, &all.v[i])) {
             continue;
         }
         (void)snprintf(x->refusal + len, sizeof x->refusal - len, "%s%s", len > 0 ? "; " : "", all.v[i].msg);
@@ -54,7 +54,7 @@ static bool run(struct attempt *a, struct change *x)
     return false;
 }
 
-static void run_all(struct attempt *a, struct changes *d)
+static void try_all_changes(struct attempt *a, struct changes *d)
 {
     for (unsigned i = 0; i < d->n; i++) {
         struct change *x = &d->v[i];
@@ -67,14 +67,14 @@ static void run_all(struct attempt *a, struct changes *d)
             (!a->real && (x->sign == '>' || (rule && x->sign == '-')))) {
             continue;
         }
-        if ((x->refusal[0] != '\0' || !run(a, x)) && !rule && x->sign != '~') {
+        if ((x->refusal[0] != '\0' || !try_change(a, x)) && !rule && x->sign != '~') {
             put_bool(a->failed, object.text, true);
         }
     }
 }
 
 /* Runs the changes that lead from an empty cluster to the model, and returns them in d. */
-static void build(struct attempt *a, struct json_object *model, struct changes *d)
+static void build_trial_state(struct attempt *a, struct json_object *model, struct changes *d)
 {
     AUTO_JSON struct json_object *empty = config_new();
 
@@ -82,7 +82,7 @@ static void build(struct attempt *a, struct json_object *model, struct changes *
         abort();
     }
     diff_make(d, empty, model, NULL);
-    run_all(a, d);
+    try_all_changes(a, d);
 }
 
 /* ---- without a cluster ---- */
@@ -115,7 +115,7 @@ void config_try_alone(struct config_file *f)
         return;
     }
     a.trial = trial_from_nodes(names, FEATURE_LEVEL, VOLUME_DIR);
-    build(&a, f->model, &d);
+    build_trial_state(&a, f->model, &d);
     for (unsigned i = 0; i < d.n; i++) {
         const struct change *x = &d.v[i];
         long line = (long)out_int(out_get(f->lines, x->object), x->key != NULL ? x->key : x->name);
@@ -161,7 +161,8 @@ static struct json_object *without_removed_rules(struct json_object *now, const 
 
 /* Builds the private state from the node list and the configuration. This is needed when the daemon is too
  * old to send a copy of its state, or the state is too large for a reply. */
-static int rebuild(struct cli *c, struct attempt *a, struct json_object *now, const struct changes *d)
+static int build_state_from_cluster(struct cli *c, struct attempt *a, struct json_object *now,
+                                    const struct changes *d)
 {
     AUTO_JSON struct json_object *quorum = NULL, *list = NULL, *names = json_object_new_array();
     AUTO_JSON struct json_object *model = without_removed_rules(now, d);
@@ -176,7 +177,7 @@ static int rebuild(struct cli *c, struct attempt *a, struct json_object *now, co
         append_text(names, out_text(json_object_array_get_idx(out_get(list, "nodes"), i), "name"));
     }
     a->trial = trial_from_nodes(names, (unsigned)out_int(quorum, "feature_level"), VOLUME_DIR);
-    build(a, model, &existing);
+    build_trial_state(a, model, &existing);
     diff_fini(&existing);
     return 0;
 }
@@ -193,10 +194,10 @@ int config_try(struct cli *c, struct json_object *now, struct changes *d)
     }
     a.real = a.trial != NULL;
     if (!a.real) {
-        rc = rebuild(c, &a, now, d);
+        rc = build_state_from_cluster(c, &a, now, d);
     }
     if (rc == 0) {
-        run_all(&a, d);
+        try_all_changes(&a, d);
     }
     trial_free(a.trial);
     return rc;

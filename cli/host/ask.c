@@ -35,7 +35,7 @@ struct run {
 };
 
 /* Returns a memfd that contains the text and is positioned at its start, or -1 with errno set. */
-static int file_of(const char *text)
+static int memfd_with_text(const char *text)
 {
     int fd = memfd_create("request", MFD_CLOEXEC);
     size_t len = strlen(text);
@@ -47,7 +47,7 @@ static int file_of(const char *text)
     return fd;
 }
 
-static int spawn(struct run *r, const char *const *argv, int in, int out)
+static int spawn_query(struct run *r, const char *const *argv, int in, int out)
 {
     posix_spawn_file_actions_t a;
     int rc = posix_spawn_file_actions_init(&a);
@@ -60,14 +60,15 @@ static int spawn(struct run *r, const char *const *argv, int in, int out)
     return rc;
 }
 
-static void begin(struct run *r, const char *action)
+static void start_query(struct run *r, const char *action)
 {
     const char *const here[] = {r->asked->program ? r->asked->program : CLUSTERD_HOST_PROGRAM, action, NULL};
     const char *const node[] = {"/proc/self/exe", "_host", action, r->asked->host, NULL};
     const char *ssh[SSH_ARGS + 6];
     const char *const *const argv[] = {[ASK_HERE] = here, [ASK_SSH] = ssh, [ASK_CLUSTER] = node};
     unsigned words = ssh_command(r->asked->host, ssh);
-    int in = file_of(json_object_to_json_string_ext(r->asked->request, JSON_C_TO_STRING_PLAIN)), ends[2], rc;
+    int in = memfd_with_text(json_object_to_json_string_ext(r->asked->request, JSON_C_TO_STRING_PLAIN)),
+        ends[2], rc;
 
     ssh[words++] = "--";
     ssh[words++] = r->asked->host;
@@ -79,7 +80,7 @@ static void begin(struct run *r, const char *action)
     if (in < 0 || r->err < 0 || pipe2(ends, O_CLOEXEC) != 0) {
         rc = errno;
     } else {
-        rc = spawn(r, argv[r->asked->way], in, ends[1]);
+        rc = spawn_query(r, argv[r->asked->way], in, ends[1]);
         (void)close(ends[1]);
         r->out = ends[0];
     }
@@ -91,7 +92,7 @@ static void begin(struct run *r, const char *action)
     }
 }
 
-static void fail(struct run *r, int status)
+static void set_exit_error(struct run *r, int status)
 {
     struct err *e = &r->asked->err;
     char why[400];
@@ -114,7 +115,7 @@ static void fail(struct run *r, int status)
 }
 
 /* Waits for the process to exit, and parses its reply. */
-static void finish(struct run *r)
+static void parse_reply(struct run *r)
 {
     struct json_object *answer = NULL, *error;
     int status = 0;
@@ -128,13 +129,13 @@ static void finish(struct run *r)
         (void)err_set(&r->asked->err, rc_from_key(out_text(error, "code")), "%s", out_text(error, "message"));
         err_hint(&r->asked->err, "%s", out_is_null(error, "hint") ? "" : out_text(error, "hint"));
     } else {
-        fail(r, status);
+        set_exit_error(r, status);
     }
     json_object_put(answer);
 }
 
 /* Reads the available output. Returns true once the process has finished. */
-static bool hear(struct run *r)
+static bool read_output(struct run *r)
 {
     char text[65536];
     ssize_t n = read(r->out, text, sizeof text);
@@ -143,11 +144,11 @@ static bool hear(struct run *r)
         buf_raw(&r->got, text, (size_t)n);
         return false;
     }
-    finish(r);
+    parse_reply(r);
     return true;
 }
 
-static void end(struct run *r)
+static void clean_up_query(struct run *r)
 {
     if (r->pid > 0 && r->asked->result == NULL && r->asked->err.rc == 0) {
         (void)kill(r->pid, SIGKILL);
@@ -165,7 +166,7 @@ static void end(struct run *r)
 }
 
 /* Opens the SSH connections to all ASK_SSH hosts. Sets `err` of each host whose login fails. */
-static void login(struct asked *asked, unsigned n)
+static void login_ssh_hosts(struct asked *asked, unsigned n)
 {
     const char **host = calloc(n, sizeof *host);
     struct err *err = calloc(n, sizeof *err);
@@ -195,7 +196,7 @@ void ask_hosts(const char *action, struct asked *asked, unsigned n, long timeout
     int64_t until, left;
     unsigned open = 0;
 
-    login(asked, n); /* before the timeout starts, because it may prompt for passwords */
+    login_ssh_hosts(asked, n); /* before the timeout starts, because it may prompt for passwords */
     until = client_now_ms() + timeout_ms;
     for (unsigned i = 0; i < n; i++) {
         if (run == NULL || p == NULL) {
@@ -204,7 +205,7 @@ void ask_hosts(const char *action, struct asked *asked, unsigned n, long timeout
         }
         run[i] = (struct run){.asked = &asked[i], .out = -1, .err = -1, .got = BUF_INIT};
         if (asked[i].err.rc == 0) {
-            begin(&run[i], action);
+            start_query(&run[i], action);
         }
         p[i] = (struct pollfd){.fd = run[i].pid > 0 ? run[i].out : -1, .events = POLLIN};
         open += run[i].pid > 0;
@@ -214,14 +215,14 @@ void ask_hosts(const char *action, struct asked *asked, unsigned n, long timeout
             break;
         }
         for (unsigned i = 0; i < n; i++) {
-            if (p[i].fd >= 0 && p[i].revents != 0 && hear(&run[i])) {
+            if (p[i].fd >= 0 && p[i].revents != 0 && read_output(&run[i])) {
                 p[i].fd = -1;
                 open--;
             }
         }
     }
     for (unsigned i = 0; run != NULL && p != NULL && i < n; i++) {
-        end(&run[i]);
+        clean_up_query(&run[i]);
     }
     free(run);
     free(p);
@@ -251,7 +252,7 @@ static bool is_own_address(const char *text)
     return found;
 }
 
-bool ask_is_here(const char *host)
+bool ask_is_local_host(const char *host)
 {
     char name[256] = "";
     size_t len;
@@ -262,7 +263,7 @@ bool ask_is_here(const char *host)
            (strlen(host) == len && strncmp(host, name, len) == 0) || is_own_address(host);
 }
 
-int ask_serve(struct cli *c, const char *action)
+int ask_exec_host_program(struct cli *c, const char *action)
 {
     (void)execl(CLUSTERD_HOST_PROGRAM, CLUSTERD_HOST_PROGRAM, action, (char *)NULL);
     return cli_refuse(c, RC_FAILED, NULL, "cannot run '%s': %s", CLUSTERD_HOST_PROGRAM, strerror(errno));

@@ -18,15 +18,15 @@
 #include "read_file.h"
 #include "common/units.h"
 
-#define DEADLINE_MS "15000" /* SSH to a slow host takes several seconds */
-#define REACH_MS    "30000" /* TLS is tried before SSH */
-#define URI_MAX     1024
-#define DISCARD_MS  "60000"
-#define KEPT_MAX    65536
-#define REASON      "ocf-exit-reason:"
-#define TEXT_MAX    4096
-#define NO_SUCH_VM  5 /* the agent's exit status OCF_ERR_INSTALLED */
-#define NOT_SO      6 /* the agent's exit status OCF_ERR_CONFIGURED */
+#define DEADLINE_MS     "15000" /* SSH to a slow host takes several seconds */
+#define REACH_MS        "30000" /* TLS is tried before SSH */
+#define URI_MAX         1024
+#define DISCARD_MS      "60000"
+#define KEPT_MAX        65536
+#define REASON          "ocf-exit-reason:"
+#define TEXT_MAX        4096
+#define NO_SUCH_VM      5 /* the agent's exit status OCF_ERR_INSTALLED */
+#define EXIT_CONFIGURED 6 /* the agent's exit status OCF_ERR_CONFIGURED */
 
 extern char **environ;
 
@@ -74,15 +74,15 @@ static int run_agent(const char *path, const char *action, int err, int *out, pi
     return spawn_agent(path, action, NULL, err, out, pid);
 }
 
-static int fail(struct cli *c, int status, const char *node, const char *vm, const char *why)
+static int report_dump_failure(struct cli *c, int status, const char *node, const char *vm, const char *why)
 {
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 
     return cli_refuse(c,
-                      code == NO_SUCH_VM ? RC_NOT_FOUND
-                      : code == NOT_SO   ? RC_REFUSED
-                                         : RC_UNREACHABLE,
-                      code == NO_SUCH_VM || code == NOT_SO
+                      code == NO_SUCH_VM        ? RC_NOT_FOUND
+                      : code == EXIT_CONFIGURED ? RC_REFUSED
+                                                : RC_UNREACHABLE,
+                      code == NO_SUCH_VM || code == EXIT_CONFIGURED
                           ? NULL
                           : "run the command on that node, or check migration_uri in clusterd.conf; "
                             "clusterctl also uses that URI to reach libvirt on other nodes",
@@ -90,8 +90,8 @@ static int fail(struct cli *c, int status, const char *node, const char *vm, con
 }
 
 /* Checks the result of the action `dump`. Returns 0, or the code of the printed error. */
-static int judge(struct cli *c, int status, const char *xml, size_t len, const char *node, const char *vm,
-                 size_t max, int err)
+static int check_dump_result(struct cli *c, int status, const char *xml, size_t len, const char *node,
+                             const char *vm, size_t max, int err)
 {
     char why[TEXT_MAX];
 
@@ -101,13 +101,13 @@ static int judge(struct cli *c, int status, const char *xml, size_t len, const c
     }
     if (xml == NULL || status != 0) {
         read_reason(err, why);
-        return fail(c, status, node, vm, out_clean(why));
+        return report_dump_failure(c, status, node, vm, out_clean(why));
     }
     return 0;
 }
 
-static int dump(struct cli *c, struct json_object *how, const char *node, const char *vm, size_t max,
-                char **xml, size_t *len)
+static int run_dump(struct cli *c, struct json_object *how, const char *node, const char *vm, size_t max,
+                    char **xml, size_t *len)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = 0, rc;
     pid_t pid = 0;
@@ -126,7 +126,7 @@ static int dump(struct cli *c, struct json_object *how, const char *node, const 
         (void)close(out); /* stops an agent whose output exceeds the limit */
         out = -1;
         (void)waitpid(pid, &status, 0);
-        rc = judge(c, status, *xml, *len, node, vm, max, err);
+        rc = check_dump_result(c, status, *xml, *len, node, vm, max, err);
     }
     if (out >= 0) {
         (void)close(out);
@@ -174,7 +174,7 @@ static int choose_uri(struct cli *c, struct json_object *how, const char *node)
                                     "cannot connect to libvirt on node '%s': %s", node, out_clean(why));
 }
 
-int libvirt_find(struct cli *c, const char *node, struct json_object **how)
+int libvirt_find_uri(struct cli *c, const char *node, struct json_object **how)
 {
     int rc =
         query_get(c, "node libvirt", client_args("node", node, NULL), how, "look up the node's libvirt URI");
@@ -189,14 +189,14 @@ int libvirt_dump(struct cli *c, const char *node, const char *vm, size_t max, ch
 {
     bool uri = libvirt_is_uri(node);
     AUTO_JSON struct json_object *how = NULL;
-    int rc = libvirt_find(c, uri ? NULL : node, &how);
+    int rc = libvirt_find_uri(c, uri ? NULL : node, &how);
 
     if (rc == 0 && uri) {
         put_text(how, "uri", node);
     }
     *xml = NULL;
     *len = 0;
-    rc = rc != 0 ? rc : dump(c, how, node, vm, max, xml, len);
+    rc = rc != 0 ? rc : run_dump(c, how, node, vm, max, xml, len);
     if (rc != 0) {
         free(*xml);
         *xml = NULL;
@@ -205,7 +205,7 @@ int libvirt_dump(struct cli *c, const char *node, const char *vm, size_t max, ch
 }
 
 /* Parses the agent's output. Returns the "kept:" lines, and copies the "host:" value to `host`. */
-static char *read_kept(char *text, char host[40])
+static char *parse_discard_output(char *text, char host[40])
 {
     size_t size = strlen(text) + 1, len = 0;
     char *rest = NULL, *kept = calloc(1, size);
@@ -228,8 +228,8 @@ static bool set_discard_parameters(const char *uri, const char *uuid, const char
            setenv("OCF_RESKEY_CRM_meta_timeout", DISCARD_MS, 1) == 0;
 }
 
-bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const char *disks, char host[40],
-                     char **kept)
+bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *uuid, const char *disks,
+                              char host[40], char **kept)
 {
     int err = memfd_create("reason", MFD_CLOEXEC), out = -1, status = -1;
     AUTO_JSON struct json_object *how = NULL;
@@ -245,7 +245,7 @@ bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const cha
         (void)waitpid(pid, &status, 0);
         read_reason(err, why);
     }
-    *kept = status == 0 && text != NULL ? read_kept(text, host) : strdup(why);
+    *kept = status == 0 && text != NULL ? parse_discard_output(text, host) : strdup(why);
     free(text);
     if (out >= 0) {
         (void)close(out);
@@ -258,7 +258,7 @@ bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const cha
 
 /* Passes a text to the agent: puts it in a memfd, and sets the environment variable to that file's path.
  * Returns the descriptor, or -1. */
-static int give_text(const char *variable, const char *text)
+static int pass_text_as_file(const char *variable, const char *text)
 {
     int fd = memfd_create(variable, 0);
     char path[40];
@@ -281,8 +281,8 @@ static bool set_image_check_parameters(const char *mode, bool sealed)
 
 char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, const char *images, bool sealed)
 {
-    int fd[] = {memfd_create("reason", MFD_CLOEXEC), give_text("OCF_RESKEY_config", xml),
-                give_text("OCF_RESKEY_images", images != NULL ? images : ""), -1};
+    int fd[] = {memfd_create("reason", MFD_CLOEXEC), pass_text_as_file("OCF_RESKEY_config", xml),
+                pass_text_as_file("OCF_RESKEY_images", images != NULL ? images : ""), -1};
     AUTO_JSON struct json_object *how = NULL;
     struct err e = ERR_INIT;
     char *text = NULL;
@@ -314,7 +314,7 @@ char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, con
 }
 
 /* Prints the copy's progress in steps of 10 % until the agent exits. Closes `fd`. */
-static void follow_copy(struct cli *c, int fd)
+static void print_copy_progress(struct cli *c, int fd)
 {
     FILE *in = fdopen(fd, "r");
     char *line = NULL;
@@ -333,7 +333,7 @@ static void follow_copy(struct cli *c, int fd)
     (void)(in != NULL ? fclose(in) : close(fd));
 }
 
-static int give_lines(const char *variable, struct json_object *lines)
+static int pass_lines_as_file(const char *variable, struct json_object *lines)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
 
@@ -342,7 +342,7 @@ static int give_lines(const char *variable, struct json_object *lines)
         buf_raw(&b, "\n", 1);
     }
     buf_u8(&b, 0);
-    return b.failed ? -1 : give_text(variable, (const char *)b.data);
+    return b.failed ? -1 : pass_text_as_file(variable, (const char *)b.data);
 }
 
 static bool set_relocate_parameters(const char *uri, int64_t limit)
@@ -354,17 +354,18 @@ static bool set_relocate_parameters(const char *uri, int64_t limit)
 
 int libvirt_relocate(struct cli *c, const char *xml, struct json_object *paths, int64_t limit)
 {
-    AUTO_CLOSE int err = memfd_create("reason", MFD_CLOEXEC), config = give_text("OCF_RESKEY_config", xml),
-                   list = give_lines("OCF_RESKEY_paths", paths);
+    AUTO_CLOSE int err = memfd_create("reason", MFD_CLOEXEC),
+                   config = pass_text_as_file("OCF_RESKEY_config", xml),
+                   list = pass_lines_as_file("OCF_RESKEY_paths", paths);
     AUTO_JSON struct json_object *how = NULL;
     char why[TEXT_MAX] = "cannot run clusterd's VM resource agent";
-    int rc = libvirt_find(c, NULL, &how), out = -1, status = -1;
+    int rc = libvirt_find_uri(c, NULL, &how), out = -1, status = -1;
     pid_t pid = 0;
     bool prepared = rc == 0 && err >= 0 && config >= 0 && list >= 0;
 
     if (prepared && set_relocate_parameters(out_text(how, "uri"), limit) &&
         run_agent(out_text(how, "agent"), "relocate", err, &out, &pid) == 0) {
-        follow_copy(c, out);
+        print_copy_progress(c, out);
         (void)waitpid(pid, &status, 0);
         read_reason(err, why);
     }
@@ -409,7 +410,7 @@ static bool export_params(struct json_object *params, bool set)
  * agent needs to clean up. */
 static int start_detached(const struct libvirt_run *run, int err, int *out, pid_t *pid)
 {
-    AUTO_CLOSE int config = run->config != NULL ? give_text("OCF_RESKEY_config", run->config) : -1;
+    AUTO_CLOSE int config = run->config != NULL ? pass_text_as_file("OCF_RESKEY_config", run->config) : -1;
     posix_spawnattr_t how;
     int rc = posix_spawnattr_init(&how);
 

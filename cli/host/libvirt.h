@@ -9,7 +9,7 @@ bool libvirt_is_uri(const char *from);
 
 /* Finds out how to reach a node's libvirt from this host; a NULL node means this host. Sets *how to
  * {"uri", "agent"}, owned by the caller. Returns 0, or the code of the printed error. */
-int libvirt_find(struct cli *c, const char *node, struct json_object **how);
+int libvirt_find_uri(struct cli *c, const char *node, struct json_object **how);
 
 /* Reads the XML of a running or stopped VM from the libvirt of `node`, which may also be a URI. *xml is
  * NUL-terminated, at most `max` bytes long and owned by the caller. Never display it, because it contains
@@ -22,8 +22,8 @@ int libvirt_dump(struct cli *c, const char *node, const char *vm, size_t max, ch
  * On success, returns true, and *kept has a line "PATH: REASON" for each disk that was not deleted. On
  * failure, returns false, and *kept is the reason. The caller frees *kept, which may be NULL.
  */
-bool libvirt_discard(struct cli *c, const char *uri, const char *uuid, const char *disks, char host[40],
-                     char **kept);
+bool libvirt_delete_old_disks(struct cli *c, const char *uri, const char *uuid, const char *disks,
+                              char host[40], char **kept);
 /* Has the agent check a domain's image files against a list (common/image_list.h). Returns the agent's
  * output, owned by the caller, or NULL on failure. */
 char *libvirt_check_images(struct cli *c, const char *mode, const char *xml, const char *images, bool sealed);

@@ -20,7 +20,7 @@
 #define HOSTS_MAX 128
 #define LOGIN_MS  30000  /* for a login without a prompt */
 #define TYPING_MS 180000 /* for a login that prompts the user */
-#define LOOK_MS   20
+#define POLL_MS   20
 
 extern char **environ;
 
@@ -45,7 +45,7 @@ static bool is_open(const char *host)
     return false;
 }
 
-static bool make_folder(struct err *err)
+static bool make_socket_directory(struct err *err)
 {
     if (path[0] == '\0') {
         if (mkdtemp(folder) == NULL) {
@@ -75,7 +75,7 @@ unsigned ssh_command(const char *host, const char *argv[SSH_ARGS])
 
 /* Starts an SSH master connection. ssh exits with 0 after the login, and leaves a background process that
  * exits after ten idle minutes. Returns 0 or errno. */
-static int begin(struct login *l, const char *host, bool typing)
+static int start_login(struct login *l, const char *host, bool typing)
 {
     const char *argv[SSH_ARGS + 8];
     posix_spawn_file_actions_t a;
@@ -101,14 +101,14 @@ static int begin(struct login *l, const char *host, bool typing)
 }
 
 /* Waits for the login. RC_DENIED in `err` means that an interactive login might succeed. */
-static void finish(struct login *l, const char *host, int64_t until, struct err *err)
+static void finish_login(struct login *l, const char *host, int64_t until, struct err *err)
 {
     char why[320];
     int status = 0;
     pid_t ended;
 
     while ((ended = waitpid(l->pid, &status, WNOHANG)) == 0 && client_now_ms() < until) {
-        (void)poll(NULL, 0, LOOK_MS);
+        (void)poll(NULL, 0, POLL_MS);
     }
     if (ended == 0) {
         (void)kill(l->pid, SIGKILL);
@@ -133,7 +133,7 @@ static void finish(struct login *l, const char *host, int64_t until, struct err 
     }
 }
 
-static bool can_type(void)
+static bool has_terminal(void)
 {
     int fd = open("/dev/tty", O_RDWR | O_CLOEXEC);
 
@@ -154,18 +154,19 @@ void ssh_login(const char *const *host, unsigned n, struct err *err)
             (void)err_set(&err[i], RC_NO_MEMORY, "out of memory");
         } else if (opened + n > HOSTS_MAX) {
             (void)err_set(&err[i], RC_REFUSED, "one command can open at most %d SSH connections", HOSTS_MAX);
-        } else if (!is_open(host[i]) && make_folder(&err[i]) && (rc = begin(&l[i], host[i], false)) != 0) {
+        } else if (!is_open(host[i]) && make_socket_directory(&err[i]) &&
+                   (rc = start_login(&l[i], host[i], false)) != 0) {
             (void)err_set(&err[i], RC_FAILED, "cannot run 'ssh': %s", strerror(rc));
         }
     }
     for (unsigned i = 0; l != NULL && i < n; i++) {
         if (l[i].pid > 0) {
-            finish(&l[i], host[i], until, &err[i]);
+            finish_login(&l[i], host[i], until, &err[i]);
         }
     }
     for (unsigned i = 0; l != NULL && i < n; i++) {
-        if (err[i].rc == RC_DENIED && can_type() && begin(&l[i], host[i], true) == 0) {
-            finish(&l[i], host[i], client_now_ms() + TYPING_MS, &err[i]);
+        if (err[i].rc == RC_DENIED && has_terminal() && start_login(&l[i], host[i], true) == 0) {
+            finish_login(&l[i], host[i], client_now_ms() + TYPING_MS, &err[i]);
         }
     }
     free(l);

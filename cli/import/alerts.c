@@ -30,20 +30,20 @@ static bool is_plain_alert(struct json_object *a)
     JSON_EACH(out_get(a, "parameters"), it)
     {
         if (!name_valid(json_object_iter_peek_name(&it)) ||
-            !import_plain(json_object_get_string(json_object_iter_peek_value(&it)))) {
+            !import_text_is_valid(json_object_get_string(json_object_iter_peek_value(&it)))) {
             return false;
         }
     }
     if (path == NULL || path[0] != '/' || path[1] == '\0') {
         return false;
     }
-    if (strlen(path) >= 256 || !import_plain(path)) {
+    if (strlen(path) >= 256 || !import_text_is_valid(path)) {
         return false;
     }
     if (recipient == NULL) {
         return true;
     }
-    return recipient[0] != '\0' && strlen(recipient) < 256 && import_plain(recipient);
+    return recipient[0] != '\0' && strlen(recipient) < 256 && import_text_is_valid(recipient);
 }
 
 static void put_alert(struct import *im, struct json_object *a)
@@ -53,15 +53,16 @@ static void put_alert(struct import *im, struct json_object *a)
     char name[64];
 
     if (out_length(kinds) == 0 || !is_plain_alert(a)) {
-        import_say(im, REMARK_LEFT_OUT, id, "add an alert manually: clusterctl alert add NAME --program FILE",
-                   out_length(kinds) == 0
-                       ? "the alert selects only node attribute events, which clusterd does not have"
-                       : "clusterd cannot accept one of the alert's settings; check its program path, "
-                         "recipient and parameters");
+        import_add_remark(im, REMARK_LEFT_OUT, id,
+                          "add an alert manually: clusterctl alert add NAME --program FILE",
+                          out_length(kinds) == 0
+                              ? "the alert selects only node attribute events, which clusterd does not have"
+                              : "clusterd cannot accept one of the alert's settings; check its program path, "
+                                "recipient and parameters");
         json_object_put(kinds);
         return;
     }
-    import_name(id, alerts, name);
+    import_unique_name(id, alerts, name);
     o = json_object_new_object();
     put_text(o, "program", get_text(a, "path"));
     if (get_text(a, "recipient") != NULL) {

@@ -62,7 +62,7 @@ void cib_read_sets(struct cib *c, const xmlNode *parent, const char *name, const
 #if __has_include(<crm/common/rules.h>)
 #include <crm/common/rules.h>
 
-bool cib_rule_holds(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match)
+bool cib_rule_passes(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match)
 {
     pcmk_rule_input_t input = {.now = c->now, .node_attrs = attributes};
 
@@ -82,7 +82,7 @@ unsigned cib_interval_ms(const char *text)
     return ms;
 }
 #else
-bool cib_rule_holds(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match)
+bool cib_rule_passes(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match)
 {
     pe_re_match_data_t re = {.nregs = CIB_MATCH_PARTS};
     pe_match_data_t data = {.re = match != NULL ? &re : NULL};
@@ -143,7 +143,7 @@ static char *read_input(size_t *len)
 }
 
 /* Decompresses bzip2 data, which Pacemaker uses for its saved scheduler inputs. Frees `packed`. */
-static char *unpack(char *packed, size_t *len, struct err *err)
+static char *decompress(char *packed, size_t *len, struct err *err)
 {
     unsigned size = (unsigned)*len, got;
     char *text = NULL;
@@ -212,7 +212,7 @@ static void drop_history(xmlNode *cib)
 }
 
 /* Returns the major version of a schema name such as "pacemaker-3.9", or 0 for any other text. */
-static int generation(const char *schema)
+static int schema_major_version(const char *schema)
 {
     return schema != NULL && strncmp(schema, "pacemaker-", 10) == 0 ? (int)strtol(schema + 10, NULL, 10) : 0;
 }
@@ -221,13 +221,13 @@ static int generation(const char *schema)
  * Upgrades a CIB with an old schema, using Pacemaker's own style sheets. A schema that is newer than this
  * library is accepted, and its additions are ignored. `crm configure show xml` names no schema.
  */
-static int renew(xmlNode **cib, struct err *err)
+static int upgrade_schema(xmlNode **cib, struct err *err)
 {
     const char *schema = cib_attribute(*cib, "validate-with");
     char was[64];
 
     (void)snprintf(was, sizeof was, "%s", schema != NULL ? schema : "none");
-    if (generation(was) >= 3 || strcmp(was, "none") == 0) {
+    if (schema_major_version(was) >= 3 || strcmp(was, "none") == 0) {
         return RC_OK;
     }
     if (access(SCHEMAS "/pacemaker-3.0.rng", R_OK) != 0 && getenv("PCMK_schema_directory") == NULL) {
@@ -285,7 +285,7 @@ static struct json_object *read_cib(xmlNode *cib)
     return c.facts;
 }
 
-static struct json_object *read_text(char *text, size_t len, struct err *err)
+static struct json_object *read_facts_from_text(char *text, size_t len, struct err *err)
 {
     char *utf8 = xml_to_utf8(text, &len);
     xmlDoc *doc;
@@ -309,7 +309,7 @@ static struct json_object *read_text(char *text, size_t len, struct err *err)
     drop_history(cib);
     cib = copy_xml(cib); /* Pacemaker 3 can upgrade only a document that it has created */
     xmlFreeDoc(doc);
-    facts = renew(&cib, err) == RC_OK ? read_cib(cib) : NULL;
+    facts = upgrade_schema(&cib, err) == RC_OK ? read_cib(cib) : NULL;
     free_xml(cib);
     return facts;
 }
@@ -326,9 +326,9 @@ int main(void)
     if (text == NULL) {
         (void)err_set(&err, RC_BAD_INPUT, "the file cannot be read, or is larger than 256 MiB");
     } else if (len > 3 && memcmp(text, "BZh", 3) == 0) {
-        text = unpack(text, &len, &err);
+        text = decompress(text, &len, &err);
     }
-    facts = text != NULL ? read_text(text, len, &err) : NULL;
+    facts = text != NULL ? read_facts_from_text(text, len, &err) : NULL;
     free(text);
     if (facts != NULL) {
         put_json(answer, "result", facts);

@@ -80,7 +80,7 @@ GHashTable *cib_table(void);
 void cib_read_sets(struct cib *c, const xmlNode *parent, const char *name, const pe_rule_eval_data_t *with,
                    GHashTable *table);
 /* Evaluates a Pacemaker rule. `attributes` and `match` may be NULL. */
-bool cib_rule_holds(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match);
+bool cib_rule_passes(struct cib *c, xmlNode *rule, GHashTable *attributes, struct cib_match *match);
 unsigned cib_interval_ms(const char *text);
 /* Converts a hash table of strings to a JSON object, sorted by key. */
 struct json_object *cib_pairs(GHashTable *table);

@@ -9,7 +9,7 @@
 
 #define SCORE_INFINITY 1000000
 
-static struct json_object *members(struct cib *c, const char *id)
+static struct json_object *member_list(struct cib *c, const char *id)
 {
     struct json_object *list = json_object_new_array();
 
@@ -17,7 +17,7 @@ static struct json_object *members(struct cib *c, const char *id)
     return list;
 }
 
-static void append(struct cib *c, const char *part, struct json_object *o)
+static void append_fact(struct cib *c, const char *part, struct json_object *o)
 {
     append_json(json_object_object_get(c->facts, part), o);
 }
@@ -74,7 +74,7 @@ static void score_rule(struct cib *c, xmlNode *rule, struct cib_match *re, struc
         const struct cib_node *n = i->data;
         const char *value = score;
 
-        if (!cib_rule_holds(c, rule, n->attributes, re)) {
+        if (!cib_rule_passes(c, rule, n->attributes, re)) {
             continue;
         }
         if (value == NULL && expanded != NULL) {
@@ -109,11 +109,11 @@ static void put_location(struct cib *c, xmlNode *n, struct json_object *resource
     cib_put(o, "discovery", cib_attribute(n, "resource-discovery"));
     put_json(o, "resources", resources);
     put_json(o, "scores", scores);
-    append(c, "locations", o);
+    append_fact(c, "locations", o);
 }
 
 /* An rsc-pattern matches only top-level resources, not the members of groups and clones. */
-static void locate_pattern(struct cib *c, xmlNode *n, const char *pattern)
+static void read_pattern_location(struct cib *c, xmlNode *n, const char *pattern)
 {
     bool invert = pattern[0] == '!';
     regex_t compiled;
@@ -127,21 +127,21 @@ static void locate_pattern(struct cib *c, xmlNode *n, const char *pattern)
 
         if (re.id != NULL && !xmlStrEqual(r->name, (const xmlChar *)"template") &&
             (regexec(&compiled, re.id, CIB_MATCH_PARTS, re.part, 0) == 0) != invert) {
-            put_location(c, n, members(c, re.id), NULL, invert ? NULL : &re);
+            put_location(c, n, member_list(c, re.id), NULL, invert ? NULL : &re);
         }
         g_free(re.id);
     }
     regfree(&compiled);
 }
 
-static void locate(struct cib *c, xmlNode *n)
+static void read_location(struct cib *c, xmlNode *n)
 {
     const char *resource = cib_attribute(n, "rsc"), *pattern = cib_attribute(n, "rsc-pattern");
 
     if (resource != NULL) {
-        put_location(c, n, members(c, resource), NULL, NULL);
+        put_location(c, n, member_list(c, resource), NULL, NULL);
     } else if (pattern != NULL) {
-        locate_pattern(c, n, pattern);
+        read_pattern_location(c, n, pattern);
     }
     for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
         xmlNode *set = expand_idref(s, c->root);
@@ -156,19 +156,19 @@ static void locate(struct cib *c, xmlNode *n)
 
 /* ---- colocations, orders ---- */
 
-static struct json_object *begin(struct cib *c, const char *part, const xmlNode *n)
+static struct json_object *add_set_constraint(struct cib *c, const char *part, const xmlNode *n)
 {
     struct json_object *o = json_object_new_object();
 
     cib_put(o, "id", cib_attribute(n, "id"));
     put_json(o, "sets", json_object_new_array());
-    append(c, part, o);
+    append_fact(c, part, o);
     return o;
 }
 
 static struct json_object *begin_colocation(struct cib *c, const xmlNode *n, const char *score)
 {
-    struct json_object *o = begin(c, "colocations", n);
+    struct json_object *o = add_set_constraint(c, "colocations", n);
 
     put_json(o, "score", json_object_new_int(score != NULL ? char2score(score) : 0));
     cib_put(o, "attribute", cib_attribute(n, "node-attribute"));
@@ -182,7 +182,7 @@ static void add_refs(struct cib *c, const xmlNode *set, bool apart, struct json_
 
     for (xmlNode *r = cib_child(set, "resource_ref"); r != NULL; r = cib_next(r)) {
         if (apart) {
-            append_json(sets, members(c, cib_attribute(r, "id")));
+            append_json(sets, member_list(c, cib_attribute(r, "id")));
         } else {
             cib_members(c, cib_attribute(r, "id"), all);
         }
@@ -216,15 +216,15 @@ static void colocate_sets(struct cib *c, xmlNode *n, const char *score)
     }
 }
 
-static void colocate(struct cib *c, xmlNode *n)
+static void read_colocation(struct cib *c, xmlNode *n)
 {
     const char *score = cib_attribute(n, "score");
     struct json_object *sets;
 
     if (cib_attribute(n, "rsc") != NULL) {
         sets = begin_colocation(c, n, score);
-        append_json(sets, members(c, cib_attribute(n, "rsc")));
-        append_json(sets, members(c, cib_attribute(n, "with-rsc")));
+        append_json(sets, member_list(c, cib_attribute(n, "rsc")));
+        append_json(sets, member_list(c, cib_attribute(n, "with-rsc")));
     } else {
         colocate_sets(c, n, score != NULL ? score : "INFINITY");
     }
@@ -235,16 +235,16 @@ static bool is_start(const char *action)
     return action == NULL || strcmp(action, "start") == 0;
 }
 
-static void order(struct cib *c, xmlNode *n)
+static void read_order(struct cib *c, xmlNode *n)
 {
-    struct json_object *o = begin(c, "orders", n), *sets = get_json(o, "sets");
+    struct json_object *o = add_set_constraint(c, "orders", n), *sets = get_json(o, "sets");
     const char *kind = cib_attribute(n, "kind"), *score = cib_attribute(n, "score");
     bool special = g_strcmp0(kind, "Serialize") == 0 || !is_start(cib_attribute(n, "first-action")) ||
                    !is_start(cib_attribute(n, "then-action"));
 
     if (cib_attribute(n, "first") != NULL) {
-        append_json(sets, members(c, cib_attribute(n, "first")));
-        append_json(sets, members(c, cib_attribute(n, "then")));
+        append_json(sets, member_list(c, cib_attribute(n, "first")));
+        append_json(sets, member_list(c, cib_attribute(n, "then")));
     }
     for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
         xmlNode *set = expand_idref(s, c->root);
@@ -257,9 +257,9 @@ static void order(struct cib *c, xmlNode *n)
     put_bool(o, "special", special);
 }
 
-static void ticket(struct cib *c, xmlNode *n)
+static void read_ticket(struct cib *c, xmlNode *n)
 {
-    struct json_object *o = json_object_new_object(), *all = members(c, cib_attribute(n, "rsc"));
+    struct json_object *o = json_object_new_object(), *all = member_list(c, cib_attribute(n, "rsc"));
 
     for (xmlNode *s = cib_child(n, "resource_set"); s != NULL; s = cib_next(s)) {
         for (xmlNode *r = cib_child(s, "resource_ref"); r != NULL; r = cib_next(r)) {
@@ -269,16 +269,16 @@ static void ticket(struct cib *c, xmlNode *n)
     cib_put(o, "id", cib_attribute(n, "id"));
     cib_put(o, "ticket", cib_attribute(n, "ticket"));
     put_json(o, "resources", all);
-    append(c, "tickets", o);
+    append_fact(c, "tickets", o);
 }
 
 /* Whether the constraint is in effect now, according to its <lifetime> rules. */
-static bool holds(struct cib *c, xmlNode *n)
+static bool is_in_lifetime(struct cib *c, xmlNode *n)
 {
     xmlNode *first = cib_child(cib_child(n, "lifetime"), "rule");
 
     for (xmlNode *rule = first; rule != NULL; rule = cib_next(rule)) {
-        if (cib_rule_holds(c, rule, NULL, NULL)) {
+        if (cib_rule_passes(c, rule, NULL, NULL)) {
             return true;
         }
     }
@@ -291,17 +291,17 @@ void cib_constraints(struct cib *c)
         const char *element, *part;
         void (*read)(struct cib *c, xmlNode *n);
     } kinds[] = {
-        {"rsc_location", "locations", locate},
-        {"rsc_colocation", "colocations", colocate},
-        {"rsc_order", "orders", order},
-        {"rsc_ticket", "tickets", ticket},
+        {"rsc_location", "locations", read_location},
+        {"rsc_colocation", "colocations", read_colocation},
+        {"rsc_order", "orders", read_order},
+        {"rsc_ticket", "tickets", read_ticket},
     };
     xmlNode *all = cib_child(c->configuration, "constraints");
 
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         put_json(c->facts, kinds[i].part, json_object_new_array());
         for (xmlNode *n = cib_child(all, kinds[i].element); n != NULL; n = cib_next(n)) {
-            if (holds(c, n)) {
+            if (is_in_lifetime(c, n)) {
                 kinds[i].read(c, n);
             }
         }
@@ -387,7 +387,7 @@ static void put_level(struct cib *c, const xmlNode *n, const struct cib_node *no
         append_text(list, g_strstrip(*d));
     }
     put_json(o, "devices", list);
-    append(c, "levels", o);
+    append_fact(c, "levels", o);
     g_strfreev(id);
 }
 
@@ -410,7 +410,7 @@ void cib_levels(struct cib *c)
             }
         }
         if (others && cib_attribute(chosen, "target") == NULL) {
-            append(c, "ambiguous_levels", json_object_new_string(node->name));
+            append_fact(c, "ambiguous_levels", json_object_new_string(node->name));
         }
     }
 }
@@ -446,7 +446,7 @@ static void put_alert(struct cib *c, xmlNode *alert, xmlNode *recipient)
     cib_put(o, "recipient", cib_attribute(recipient, "value"));
     put_json(o, "kinds", kinds);
     put_json(o, "parameters", alert_pairs(c, alert, recipient));
-    append(c, "alerts", o);
+    append_fact(c, "alerts", o);
 }
 
 void cib_alerts(struct cib *c)

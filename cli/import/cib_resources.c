@@ -11,7 +11,7 @@ static bool is_element(const xmlNode *n, const char *name)
     return xmlStrEqual(n->name, (const xmlChar *)name);
 }
 
-static bool is_single(const xmlNode *n)
+static bool is_leaf_resource(const xmlNode *n)
 {
     return is_element(n, "primitive") || is_element(n, "bundle");
 }
@@ -22,7 +22,7 @@ static bool is_container(const xmlNode *n)
     return is_element(n, "group") || is_element(n, "clone") || is_element(n, "master");
 }
 
-static xmlNode *find(struct cib *c, const char *id)
+static xmlNode *find_by_id(struct cib *c, const char *id)
 {
     return id != NULL ? g_hash_table_lookup(c->by_id, id) : NULL;
 }
@@ -36,7 +36,7 @@ struct resource {
 
 /* Collects a resource's attribute sets. In order of precedence: the resource, its template, its group, its
  * clone, the defaults. */
-static struct json_object *inherited(struct cib *c, struct resource *r, const char *sets)
+static struct json_object *inherited_attributes(struct cib *c, struct resource *r, const char *sets)
 {
     pe_rule_eval_data_t with = {.rsc_data = &r->agent};
     GHashTable *table = cib_table();
@@ -83,7 +83,7 @@ static void put_timeout(struct cib *c, struct resource *r, const char *action, s
     g_hash_table_destroy(meta);
 }
 
-static struct json_object *timeouts(struct cib *c, struct resource *r)
+static struct json_object *operation_timeouts(struct cib *c, struct resource *r)
 {
     static const char *const actions[] = {"start", "stop", "migrate_to", "migrate_from"};
     struct json_object *o = json_object_new_object();
@@ -103,9 +103,9 @@ static bool is_managed(struct cib *c, struct json_object *meta)
            !crm_is_true(get_text(get_json(c->facts, "properties"), "maintenance-mode"));
 }
 
-static void put_single(struct cib *c, xmlNode *n)
+static void put_leaf_resource(struct cib *c, xmlNode *n)
 {
-    struct resource r = {.own = n, .template = find(c, cib_attribute(n, "template"))};
+    struct resource r = {.own = n, .template = find_by_id(c, cib_attribute(n, "template"))};
     const xmlNode *agent = r.template != NULL ? r.template : n;
     struct json_object *o = json_object_new_object();
 
@@ -119,27 +119,28 @@ static void put_single(struct cib *c, xmlNode *n)
     for (const xmlNode *up = n->parent; is_container(up); up = up->parent) {
         cib_put(o, is_element(up, "group") ? "group" : "clone", cib_attribute(up, "id"));
     }
-    put_json(o, "parameters", inherited(c, &r, "instance_attributes"));
-    put_json(o, "meta", inherited(c, &r, "meta_attributes"));
+    put_json(o, "parameters", inherited_attributes(c, &r, "instance_attributes"));
+    put_json(o, "meta", inherited_attributes(c, &r, "meta_attributes"));
     put_bool(o, "managed", is_managed(c, get_json(o, "meta")));
-    put_json(o, "timeouts", timeouts(c, &r));
+    put_json(o, "timeouts", operation_timeouts(c, &r));
     append_json(get_json(c->facts, "resources"), o);
 }
 
 /* Indexes an element by its ID. Returns false if the ID is missing or already in use. */
-static bool note_id(struct cib *c, xmlNode *n)
+static bool index_by_id(struct cib *c, xmlNode *n)
 {
     const char *id = cib_attribute(n, "id");
 
-    return id != NULL && find(c, id) == NULL && g_hash_table_insert(c->by_id, (gpointer)(uintptr_t)id, n);
+    return id != NULL && find_by_id(c, id) == NULL &&
+           g_hash_table_insert(c->by_id, (gpointer)(uintptr_t)id, n);
 }
 
 static void put_children(struct cib *c, xmlNode *parent)
 {
     for (xmlNode *n = xmlFirstElementChild(parent); n != NULL; n = xmlNextElementSibling(n)) {
-        if (is_single(n) && note_id(c, n)) {
-            put_single(c, n);
-        } else if (is_container(n) && note_id(c, n)) {
+        if (is_leaf_resource(n) && index_by_id(c, n)) {
+            put_leaf_resource(c, n);
+        } else if (is_container(n) && index_by_id(c, n)) {
             put_children(c, n);
         }
     }
@@ -150,12 +151,12 @@ void cib_resources(struct cib *c)
     xmlNode *all = cib_child(c->configuration, "resources");
 
     for (xmlNode *n = cib_child(all, "template"); n != NULL; n = cib_next(n)) {
-        (void)note_id(c, n);
+        (void)index_by_id(c, n);
     }
     put_json(c->facts, "resources", json_object_new_array());
     put_children(c, all);
     for (xmlNode *n = cib_child(cib_child(c->configuration, "tags"), "tag"); n != NULL; n = cib_next(n)) {
-        (void)note_id(c, n);
+        (void)index_by_id(c, n);
     }
 }
 
@@ -257,7 +258,7 @@ void cib_nodes(struct cib *c)
 
 /* ---- resolving resource IDs ---- */
 
-static bool has(struct json_object *list, const char *id)
+static bool list_has_id(struct json_object *list, const char *id)
 {
     for (size_t i = 0; i < json_object_array_length(list); i++) {
         if (strcmp(text_at(list, i), id) == 0) {
@@ -269,15 +270,15 @@ static bool has(struct json_object *list, const char *id)
 
 /* Adds the primitives and bundles at or below an element. If `template` is not NULL, adds only those that
  * use that template. */
-static void add_singles(xmlNode *n, const char *template, struct json_object *list)
+static void add_leaf_resources(xmlNode *n, const char *template, struct json_object *list)
 {
     const char *id = cib_attribute(n, "id");
 
     if (is_container(n) || is_element(n, "resources")) {
         for (xmlNode *child = xmlFirstElementChild(n); child != NULL; child = xmlNextElementSibling(child)) {
-            add_singles(child, template, list);
+            add_leaf_resources(child, template, list);
         }
-    } else if (is_single(n) && id != NULL && !has(list, id) &&
+    } else if (is_leaf_resource(n) && id != NULL && !list_has_id(list, id) &&
                (template == NULL || g_strcmp0(cib_attribute(n, "template"), template) == 0)) {
         append_text(list, id);
     }
@@ -285,21 +286,21 @@ static void add_singles(xmlNode *n, const char *template, struct json_object *li
 
 void cib_members(struct cib *c, const char *id, struct json_object *list)
 {
-    xmlNode *n = find(c, id);
+    xmlNode *n = find_by_id(c, id);
 
     if (n == NULL) {
         return;
     }
     if (is_element(n, "template")) {
-        add_singles(n->parent, id, list);
+        add_leaf_resources(n->parent, id, list);
         return;
     }
-    add_singles(n, NULL, list);
+    add_leaf_resources(n, NULL, list);
     for (xmlNode *ref = cib_child(n, "obj_ref"); ref != NULL; ref = cib_next(ref)) {
-        xmlNode *tagged = find(c, cib_attribute(ref, "id"));
+        xmlNode *tagged = find_by_id(c, cib_attribute(ref, "id"));
 
         if (tagged != NULL) {
-            add_singles(tagged, NULL, list);
+            add_leaf_resources(tagged, NULL, list);
         }
     }
 }

@@ -11,7 +11,7 @@
 #include "core/fence/fence.h"
 #include "output/output.h"
 
-#define WORDS " \t\r\n,;" /* separators in Pacemaker's host lists */
+#define SEPARATORS " \t\r\n,;" /* separators in Pacemaker's host lists */
 
 /* ---- nodes ---- */
 
@@ -20,11 +20,12 @@
 static const char *add_node(struct import *im, const char *id, struct json_object *nodes, const char *name,
                             size_t len)
 {
-    const char *node = len > 0 ? import_node(im, name, len) : NULL;
+    const char *node = len > 0 ? import_find_node(im, name, len) : NULL;
 
     if (node == NULL && len > 0) {
-        import_say(im, REMARK_DIFFERS, id, NULL,
-                   "the device's target '%.*s' is ignored, because it is not a cluster node", (int)len, name);
+        import_add_remark(im, REMARK_DIFFERS, id, NULL,
+                          "the device's target '%.*s' is ignored, because it is not a cluster node", (int)len,
+                          name);
     } else if (node != NULL && !out_has(nodes, node)) {
         append_text(nodes, node);
     }
@@ -56,9 +57,9 @@ static void read_map(struct import *im, const char *id, const char *map, const c
 
 static void read_list(struct import *im, const char *id, const char *list, struct json_object *nodes)
 {
-    while (list != NULL && *(list += strspn(list, WORDS)) != '\0') {
-        (void)add_node(im, id, nodes, list, strcspn(list, WORDS));
-        list += strcspn(list, WORDS);
+    while (list != NULL && *(list += strspn(list, SEPARATORS)) != '\0') {
+        (void)add_node(im, id, nodes, list, strcspn(list, SEPARATORS));
+        list += strcspn(list, SEPARATORS);
     }
 }
 
@@ -99,7 +100,7 @@ static int level_of(struct import *im, const char *id, const char *node)
 /* ---- parameters ---- */
 
 /* Whether a parameter is for Pacemaker itself, rather than for the fence agent. */
-static bool is_own(const char *key)
+static bool is_pacemaker_parameter(const char *key)
 {
     static const char *const own[] = {"action",   "hostlist",        "hostname",
                                       "provides", "stonith-timeout", "priority"};
@@ -124,7 +125,7 @@ static const char *target_key(const char *agent, struct json_object *parameters)
 }
 
 /* Whether the agent controls a BMC, which is built into one host and can power off only that host. */
-static bool is_baseboard(const char *agent)
+static bool is_bmc_agent(const char *agent)
 {
     static const char *const one[] = {"fence_ipmilan", "fence_idrac",   "fence_ilo",
                                       "fence_imm",     "fence_redfish", "fence_drac",
@@ -145,19 +146,19 @@ static void copy_parameters(struct json_object *from, struct json_object *to)
         const char *key = json_object_iter_peek_name(&it),
                    *value = json_object_get_string(json_object_iter_peek_value(&it));
 
-        if (!is_own(key) && value != NULL) {
+        if (!is_pacemaker_parameter(key) && value != NULL) {
             put_text(to, key, value);
         }
     }
 }
 
 /* Passes each node's name as the target if no map gives one, as Pacemaker does. */
-static void name_targets(const char *agent, const char *key, struct json_object *nodes,
-                         struct json_object *pairs)
+static void default_targets_to_names(const char *agent, const char *key, struct json_object *nodes,
+                                     struct json_object *pairs)
 {
     char own[160];
 
-    if (key == NULL || (out_length(nodes) < 2 && is_baseboard(agent)) ||
+    if (key == NULL || (out_length(nodes) < 2 && is_bmc_agent(agent)) ||
         (out_length(nodes) < 2 && (out_get(pairs, key) != NULL || out_get(pairs, "port") != NULL))) {
         return;
     }
@@ -175,7 +176,7 @@ static void name_targets(const char *agent, const char *key, struct json_object 
 
 /* Returns the parameters without the KEY.NODE entries of nodes outside `nodes`, which the cluster would
  * refuse. */
-static struct json_object *pairs_for(struct json_object *pairs, struct json_object *nodes)
+static struct json_object *parameters_for_nodes(struct json_object *pairs, struct json_object *nodes)
 {
     struct json_object *own = json_object_new_object();
 
@@ -191,7 +192,7 @@ static struct json_object *pairs_for(struct json_object *pairs, struct json_obje
 }
 
 /* Whether the agent name and the parameters are valid in a configuration file. */
-static bool is_plain(const char *agent, struct json_object *pairs, struct err *err)
+static bool is_representable(const char *agent, struct json_object *pairs, struct err *err)
 {
     if (!name_valid(agent) || strlen(agent) < 7) {
         (void)err_set(err, RC_BAD_INPUT, "'%s' is not a valid fence agent name", agent);
@@ -200,7 +201,8 @@ static bool is_plain(const char *agent, struct json_object *pairs, struct err *e
     {
         const char *key = json_object_iter_peek_name(&it);
 
-        if (!name_valid(key) || !import_plain(json_object_get_string(json_object_iter_peek_value(&it)))) {
+        if (!name_valid(key) ||
+            !import_text_is_valid(json_object_get_string(json_object_iter_peek_value(&it)))) {
             (void)err_set(err, RC_BAD_INPUT, "parameter '%s' is too long or contains invalid characters",
                           key);
         }
@@ -209,7 +211,8 @@ static bool is_plain(const char *agent, struct json_object *pairs, struct err *e
 }
 
 /* Checks the device as `fence add` does (S1, S3). */
-static bool is_right(const char *agent, struct json_object *nodes, struct json_object *pairs, struct err *err)
+static bool passes_fence_check(const char *agent, struct json_object *nodes, struct json_object *pairs,
+                               struct err *err)
 {
     const char **node = calloc(out_length(nodes) + 1, sizeof *node);
     struct event e;
@@ -237,17 +240,17 @@ static void put_device(struct import *im, const char *id, const char *agent, int
                        struct json_object *nodes, struct json_object *pairs)
 {
     struct json_object *fences = out_get(im->model, "fences"), *o = json_object_new_object(),
-                       *own = pairs_for(pairs, nodes);
+                       *own = parameters_for_nodes(pairs, nodes);
     struct err err = ERR_INIT;
     char name[64], text[16];
 
-    if (!is_plain(agent, own, &err) || !is_right(agent, nodes, own, &err)) {
-        import_say(im, REMARK_LEFT_OUT, id, err.hint[0] != '\0' ? err.hint : NULL, "%s", err.msg);
+    if (!is_representable(agent, own, &err) || !passes_fence_check(agent, nodes, own, &err)) {
+        import_add_remark(im, REMARK_LEFT_OUT, id, err.hint[0] != '\0' ? err.hint : NULL, "%s", err.msg);
         json_object_put(own);
         json_object_put(o);
         return;
     }
-    import_name(id, fences, name);
+    import_unique_name(id, fences, name);
     (void)snprintf(text, sizeof text, "%d", level < 9 ? level : 9);
     put_text(o, "agent", agent);
     put_text(o, "level", text);
@@ -272,10 +275,11 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
             }
         }
         if (out_length(own) > 0 && level == 0) {
-            import_say(im, REMARK_DIFFERS, id, NULL,
-                       "the fence device will not be used for %s, because Pacemaker's fencing topology does "
-                       "not assign it to those nodes",
-                       out_join(own));
+            import_add_remark(
+                im, REMARK_DIFFERS, id, NULL,
+                "the fence device will not be used for %s, because Pacemaker's fencing topology does "
+                "not assign it to those nodes",
+                out_join(own));
         } else if (out_length(own) > 0) {
             put_device(im, id, agent, level, own, pairs);
         }
@@ -284,7 +288,7 @@ static void put_levels(struct import *im, const char *id, const char *agent, str
 
 /* Returns why the agent cannot be imported, or NULL. An agent that does not power the host off would leave
  * its VMs running. */
-static const char *why_not(const char *agent)
+static const char *why_agent_unsupported(const char *agent)
 {
     if (strstr(agent, "sbd") != NULL) {
         return "clusterd does not support SBD fencing";
@@ -298,7 +302,8 @@ static const char *why_not(const char *agent)
 
 /* Converts cluster-glue's external/ipmi, which SUSE's documentation uses, to the equivalent fence_ipmilan.
  * Returns the agent's name. */
-static const char *translate(const char *type, struct json_object *from, struct json_object *pairs)
+static const char *translate_external_ipmi(const char *type, struct json_object *from,
+                                           struct json_object *pairs)
 {
     static const char *const words[][2] = {{"ipaddr", "ip"}, {"userid", "username"}, {"passwd", "password"}};
 
@@ -312,14 +317,14 @@ static const char *translate(const char *type, struct json_object *from, struct 
         }
     }
     (void)json_object_object_del(pairs, "interface");
-    if (import_is(from, "interface", "lanplus")) {
+    if (import_member_is(from, "interface", "lanplus")) {
         put_text(pairs, "lanplus", "1");
     }
     return "fence_ipmilan";
 }
 
 /* Pacemaker's keys stay on the disks. A host that still has such a key could write after it is fenced. */
-static void say_reservations(struct import *im, const char *id, bool scsi)
+static void remark_on_reservations(struct import *im, const char *id, bool scsi)
 {
     char remedy[400];
 
@@ -327,9 +332,10 @@ static void say_reservations(struct import *im, const char *id, bool scsi)
                    "shut down the VMs on these disks and clear Pacemaker's keys with sg_persist; then run: "
                    "clusterctl fence add NAME --agent %s --nodes NODE,… devices=/dev/disk/by-id/wwn-0x…%s",
                    scsi ? "fence_scsi" : "fence_mpath", scsi ? "" : " plug.NODE=KEY…");
-    import_say(im, REMARK_LEFT_OUT, id, remedy,
-               "clusterd supports fencing by SCSI reservation, but must register its own keys before VMs use "
-               "the disks; see docs/fencing.md");
+    import_add_remark(
+        im, REMARK_LEFT_OUT, id, remedy,
+        "clusterd supports fencing by SCSI reservation, but must register its own keys before VMs use "
+        "the disks; see docs/fencing.md");
 }
 
 static void import_fence(struct import *im, struct json_object *r)
@@ -341,8 +347,8 @@ static void import_fence(struct import *im, struct json_object *r)
                *key = target_key(agent, from), *why;
 
     copy_parameters(from, pairs);
-    agent = translate(agent, from, pairs);
-    why = why_not(agent);
+    agent = translate_external_ipmi(agent, from, pairs);
+    why = why_agent_unsupported(agent);
     if (map != NULL) {
         read_map(im, id, map, key != NULL ? key : "plug", nodes, pairs);
     }
@@ -353,32 +359,34 @@ static void import_fence(struct import *im, struct json_object *r)
     if (out_length(nodes) == 0) {
         read_levels(im, id, nodes);
     }
-    if (import_is(out_get(r, "meta"), "target-role", "Stopped")) {
-        import_say(im, REMARK_LEFT_OUT, id,
-                   "if the device works, add it manually: clusterctl fence add NAME --agent AGENT --nodes "
-                   "NODE KEY=VALUE…",
-                   "the device is disabled in Pacemaker (target-role is Stopped)");
+    if (import_member_is(out_get(r, "meta"), "target-role", "Stopped")) {
+        import_add_remark(
+            im, REMARK_LEFT_OUT, id,
+            "if the device works, add it manually: clusterctl fence add NAME --agent AGENT --nodes "
+            "NODE KEY=VALUE…",
+            "the device is disabled in Pacemaker (target-role is Stopped)");
     } else if (strstr(agent, "fence_scsi") != NULL || strstr(agent, "fence_mpath") != NULL) {
-        say_reservations(im, id, strstr(agent, "fence_scsi") != NULL);
+        remark_on_reservations(im, id, strstr(agent, "fence_scsi") != NULL);
     } else if (why != NULL) {
-        import_say(
+        import_add_remark(
             im, REMARK_LEFT_OUT, id,
             "add a power fence device: clusterctl fence add NAME --agent AGENT --nodes NODE KEY=VALUE…", "%s",
             why);
     } else if (out_length(nodes) == 0) {
-        import_say(im, REMARK_LEFT_OUT, id,
-                   "add the device manually: clusterctl fence add NAME --agent AGENT --nodes NODE KEY=VALUE…",
-                   "the device's configuration has no pcmk_host_list; Pacemaker then asks the device which "
-                   "nodes it can fence, but clusterd needs the list");
-    } else if (is_baseboard(agent) && out_length(nodes) > 1 && map == NULL &&
-               !import_true(from, "port_as_ip", false)) {
-        import_say(
+        import_add_remark(
+            im, REMARK_LEFT_OUT, id,
+            "add the device manually: clusterctl fence add NAME --agent AGENT --nodes NODE KEY=VALUE…",
+            "the device's configuration has no pcmk_host_list; Pacemaker then asks the device which "
+            "nodes it can fence, but clusterd needs the list");
+    } else if (is_bmc_agent(agent) && out_length(nodes) > 1 && map == NULL &&
+               !import_boolean(from, "port_as_ip", false)) {
+        import_add_remark(
             im, REMARK_LEFT_OUT, id,
             "add one fence device per host, each with the address of that host's BMC",
             "the device is configured for several nodes (%s), but a BMC can power off only its own host (S1)",
             out_join(nodes));
     } else {
-        name_targets(agent, key, nodes, pairs);
+        default_targets_to_names(agent, key, nodes, pairs);
         put_levels(im, id, agent, nodes, pairs);
     }
 }
@@ -390,7 +398,7 @@ void import_fences(struct import *im)
     for (size_t i = 0; i < out_length(resources); i++) {
         struct json_object *r = json_object_array_get_idx(resources, i);
 
-        if (import_is(r, "class", "stonith")) {
+        if (import_member_is(r, "class", "stonith")) {
             import_fence(im, r);
         }
     }

@@ -20,7 +20,7 @@ extern char **environ;
 
 #ifdef CLUSTERD_CIB_PROGRAM
 /* Runs the program `cib` to completion; the program limits itself to two minutes. Returns true on success. */
-static bool run(int in, int out, int err)
+static bool run_cib_program(int in, int out, int err)
 {
     char *const argv[] = {(char *)(uintptr_t)CLUSTERD_CIB_PROGRAM, NULL};
     posix_spawn_file_actions_t a;
@@ -58,7 +58,7 @@ static struct json_object *read_facts(const char *text, size_t len, struct err *
     size_t size;
     char *said = NULL, why[300];
 
-    if (in >= 0 && out >= 0 && words >= 0 && write_all(in, text, len) && run(in, out, words) &&
+    if (in >= 0 && out >= 0 && words >= 0 && write_all(in, text, len) && run_cib_program(in, out, words) &&
         lseek(out, 0, SEEK_SET) == 0) {
         said = read_all(out, FACTS_MAX, &size);
         answer = said != NULL ? json_tokener_parse(said) : NULL;
@@ -127,7 +127,8 @@ static void put_origin(struct import *im)
     {
         const char *id = json_object_iter_peek_name(&it);
 
-        if ((json_object_iter_peek_value(&it) != NULL || out_bool(im->storage, id)) && import_plain(id)) {
+        if ((json_object_iter_peek_value(&it) != NULL || out_bool(im->storage, id)) &&
+            import_text_is_valid(id)) {
             append_text(resources, id);
         }
     }
@@ -138,7 +139,7 @@ static void put_origin(struct import *im)
 }
 
 /* Removes nodes whose names clusterd does not allow, and resources without an ID, class or type. */
-static void drop_odd(struct import *im)
+static void drop_invalid_facts(struct import *im)
 {
     struct json_object *nodes = out_get(im->facts, "nodes"), *resources = out_get(im->facts, "resources");
 
@@ -146,9 +147,9 @@ static void drop_odd(struct import *im)
         const char *name = get_text(json_object_array_get_idx(nodes, i), "name");
 
         if (name == NULL || !name_valid(name)) {
-            import_say(im, REMARK_TO_DO, name != NULL ? name : "unnamed node",
-                       "rename the host: hostnamectl set-hostname NAME",
-                       "not a valid node name: only letters, digits, '.', '_' and '-' are allowed");
+            import_add_remark(im, REMARK_TO_DO, name != NULL ? name : "unnamed node",
+                              "rename the host: hostnamectl set-hostname NAME",
+                              "not a valid node name: only letters, digits, '.', '_' and '-' are allowed");
             (void)json_object_array_del_idx(nodes, i, 1);
         }
     }
@@ -156,7 +157,7 @@ static void drop_odd(struct import *im)
         struct json_object *r = json_object_array_get_idx(resources, i);
 
         if (get_text(r, "id") == NULL || get_text(r, "class") == NULL ||
-            (get_text(r, "type") == NULL && !import_is(r, "class", "bundle"))) {
+            (get_text(r, "type") == NULL && !import_member_is(r, "class", "bundle"))) {
             (void)json_object_array_del_idx(resources, i, 1);
         }
     }
@@ -176,7 +177,7 @@ void import_facts(struct json_object *facts, const char *root, struct json_objec
                         .remark = json_object_new_object()};
     const char *cluster = get_text(facts, "name");
 
-    drop_odd(&im);
+    drop_invalid_facts(&im);
     note_clones(&im);
     import_vms(&im);
     import_fences(&im);
@@ -185,7 +186,7 @@ void import_facts(struct json_object *facts, const char *root, struct json_objec
     import_alerts(&im);
     import_options(&im);
     put_origin(&im);
-    import_name(cluster != NULL ? cluster : "cluster", NULL, name);
+    import_unique_name(cluster != NULL ? cluster : "cluster", NULL, name);
     *remarks = import_remarks(&im);
     *model = im.model;
     json_object_put(im.vm_of);

@@ -32,29 +32,29 @@ struct import {
 
 /* Adds a remark about the object `name`. Identical remarks are merged into one that lists all the names.
  * `remedy` says what the operator should do, or is NULL. */
-void import_say(struct import *im, enum remark kind, const char *name, const char *remedy, const char *fmt,
-                ...) __attribute__((format(printf, 5, 6)));
+void import_add_remark(struct import *im, enum remark kind, const char *name, const char *remedy,
+                       const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 /* Returns all remarks as [{"kind", "names", "text", "remedy"}…], the most important kind first. The caller
  * owns the list. */
 struct json_object *import_remarks(struct import *im);
 
-bool import_is(struct json_object *o, const char *key, const char *value);
+bool import_member_is(struct json_object *o, const char *key, const char *value);
 /* Whether the member equals one of `values` (NULL-terminated), ignoring case. */
-bool import_is_any(struct json_object *o, const char *key, const char *const *values);
+bool import_member_is_any(struct json_object *o, const char *key, const char *const *values);
 bool import_is_vm(struct json_object *resource);
 /* Whether a volume can have this path as its source. */
 bool import_source_valid(const char *path);
 /* Reads a Pacemaker boolean. Returns `otherwise` if the member is missing. */
-bool import_true(struct json_object *o, const char *key, bool otherwise);
+bool import_boolean(struct json_object *o, const char *key, bool otherwise);
 /* Converts a Pacemaker duration ("60", "60s", "1min") to milliseconds. Returns -1 if it is invalid. */
-int64_t import_ms(const char *text);
+int64_t import_duration_ms(const char *text);
 /* Whether the text is valid in a configuration file: it has no control characters, and is not too long. */
-bool import_plain(const char *text);
+bool import_text_is_valid(const char *text);
 /* Finds a full member of the Pacemaker cluster by name, ignoring case. Returns the node's own spelling, or
  * NULL. */
-const char *import_node(struct import *im, const char *name, size_t len);
+const char *import_find_node(struct import *im, const char *name, size_t len);
 /* Derives a valid clusterd name from `text` that is not yet a key of `taken`. */
-void import_name(const char *text, struct json_object *taken, char out[64]);
+void import_unique_name(const char *text, struct json_object *taken, char out[64]);
 
 /* Each of these functions converts one part of the configuration. Call them in this order. */
 void import_vms(struct import *im); /* also the volumes that the VMs need */

@@ -14,7 +14,7 @@
 
 /* ---- nodes ---- */
 
-static void say_nodes(struct import *im)
+static void remark_on_nodes(struct import *im)
 {
     struct json_object *nodes = out_get(im->facts, "nodes"), *members = json_object_new_array();
     char hosts[1024];
@@ -24,31 +24,33 @@ static void say_nodes(struct import *im)
         const char *name = out_text(n, "name");
 
         if (get_text(n, "guest") != NULL) {
-            import_say(
+            import_add_remark(
                 im, REMARK_LEFT_OUT, name, "start those resources as systemd services inside the guest",
                 "Pacemaker runs resources inside this guest (remote-node), which clusterd does not support");
             continue;
         }
         if (out_bool(n, "remote")) {
-            import_say(im, REMARK_DIFFERS, name,
-                       "to run VMs on this host, make it a full node: clusterctl cluster join HOST",
-                       "this is a Pacemaker remote node, and clusterd has no remote nodes");
+            import_add_remark(im, REMARK_DIFFERS, name,
+                              "to run VMs on this host, make it a full node: clusterctl cluster join HOST",
+                              "this is a Pacemaker remote node, and clusterd has no remote nodes");
             continue;
         }
         if (out_bool(n, "standby")) {
-            import_say(im, REMARK_DIFFERS, name, "to keep VMs off the node: clusterctl node drain NODE",
-                       "the node is in standby in Pacemaker, but will accept VMs in clusterd");
+            import_add_remark(im, REMARK_DIFFERS, name,
+                              "to keep VMs off the node: clusterctl node drain NODE",
+                              "the node is in standby in Pacemaker, but will accept VMs in clusterd");
         }
         append_text(members, name);
     }
     (void)snprintf(hosts, sizeof hosts, "%s", out_join(members));
-    import_say(im, REMARK_TO_DO, "nodes", "follow the steps in docs/from-pacemaker.md",
-               "the new cluster must have nodes with exactly these names: %s", hosts);
+    import_add_remark(im, REMARK_TO_DO, "nodes", "follow the steps in docs/from-pacemaker.md",
+                      "the new cluster must have nodes with exactly these names: %s", hosts);
     if (out_length(members) == 2) {
-        import_say(im, REMARK_TO_DO, "nodes",
-                   "after the volumes are added, add a witness (see docs/quorum.md): clusterctl quorum "
-                   "witness add VOLUME",
-                   "ONLY TWO NODES: if one node crashes, the other loses quorum and stops its VMs");
+        import_add_remark(
+            im, REMARK_TO_DO, "nodes",
+            "after the volumes are added, add a witness (see docs/quorum.md): clusterctl quorum "
+            "witness add VOLUME",
+            "ONLY TWO NODES: if one node crashes, the other loses quorum and stops its VMs");
     }
     json_object_put(members);
 }
@@ -85,20 +87,20 @@ static void raise_fence_timeout(struct import *im)
     struct json_object *resources = out_get(im->facts, "resources"),
                        *properties = out_get(im->facts, "properties");
 
-    raise_option(
-        im, "fence_timeout_ms",
-        import_ms(get_text(properties, fencing_key(properties, "fencing-timeout", "stonith-timeout"))));
+    raise_option(im, "fence_timeout_ms",
+                 import_duration_ms(
+                     get_text(properties, fencing_key(properties, "fencing-timeout", "stonith-timeout"))));
     for (size_t i = 0; i < out_length(resources); i++) {
         struct json_object *r = json_object_array_get_idx(resources, i), *p = out_get(r, "parameters");
 
-        if (import_is(r, "class", "stonith")) {
-            raise_option(im, "fence_timeout_ms", import_ms(get_text(p, "pcmk_off_timeout")));
-            raise_option(im, "fence_timeout_ms", import_ms(get_text(p, "pcmk_reboot_timeout")));
+        if (import_member_is(r, "class", "stonith")) {
+            raise_option(im, "fence_timeout_ms", import_duration_ms(get_text(p, "pcmk_off_timeout")));
+            raise_option(im, "fence_timeout_ms", import_duration_ms(get_text(p, "pcmk_reboot_timeout")));
         }
     }
 }
 
-static void say_properties(struct import *im)
+static void convert_properties(struct import *im)
 {
     struct json_object *p = out_get(im->facts, "properties");
     const char *policy = get_text(p, "no-quorum-policy"), *limit = get_text(p, "migration-limit"),
@@ -106,29 +108,33 @@ static void say_properties(struct import *im)
                *watchdog_key = fencing_key(p, "fencing-watchdog-timeout", "stonith-watchdog-timeout"),
                *watchdog = get_text(p, watchdog_key);
 
-    if (!import_true(p, enabled_key, true)) {
-        import_say(im, REMARK_TO_DO, enabled_key, "add a fence device for each host; see docs/fencing.md",
-                   "FENCING IS DISABLED in Pacemaker, but clusterd needs fencing: it restarts a lost host's "
-                   "VMs elsewhere only when that host is known to be off");
+    if (!import_boolean(p, enabled_key, true)) {
+        import_add_remark(
+            im, REMARK_TO_DO, enabled_key, "add a fence device for each host; see docs/fencing.md",
+            "FENCING IS DISABLED in Pacemaker, but clusterd needs fencing: it restarts a lost host's "
+            "VMs elsewhere only when that host is known to be off");
     } else if (json_object_object_length(out_get(im->model, "fences")) == 0) {
-        import_say(
+        import_add_remark(
             im, REMARK_TO_DO, "fencing", "add a fence device for each host; see docs/fencing.md",
             "no fence device was imported, so the VMs of a lost host will not be restarted automatically");
     }
     if (policy != NULL && strcmp(policy, "stop") != 0) {
-        import_say(im, REMARK_DIFFERS, "no-quorum-policy", NULL,
-                   "in clusterd, a node that loses quorum will stop its VMs; the policy in Pacemaker is '%s'",
-                   policy);
+        import_add_remark(
+            im, REMARK_DIFFERS, "no-quorum-policy", NULL,
+            "in clusterd, a node that loses quorum will stop its VMs; the policy in Pacemaker is '%s'",
+            policy);
     }
     if (watchdog != NULL && strtol(watchdog, NULL, 10) != 0) {
-        import_say(im, REMARK_LEFT_OUT, watchdog_key,
-                   "add a power fence device, or configure a watchdog in clusterd.conf; see docs/fencing.md",
-                   "watchdog fencing with SBD is not imported");
+        import_add_remark(
+            im, REMARK_LEFT_OUT, watchdog_key,
+            "add a power fence device, or configure a watchdog in clusterd.conf; see docs/fencing.md",
+            "watchdog fencing with SBD is not imported");
     }
-    if (import_true(p, "stop-all-resources", false)) {
-        import_say(im, REMARK_TO_DO, "stop-all-resources",
-                   "in the imported configuration, set wanted=\"stopped\" on each VM that should stay off",
-                   "Pacemaker currently keeps all VMs stopped, but the imported configuration starts them");
+    if (import_boolean(p, "stop-all-resources", false)) {
+        import_add_remark(
+            im, REMARK_TO_DO, "stop-all-resources",
+            "in the imported configuration, set wanted=\"stopped\" on each VM that should stay off",
+            "Pacemaker currently keeps all VMs stopped, but the imported configuration starts them");
     }
     if (limit != NULL && strtol(limit, NULL, 10) > 0) {
         raise_option(im, "migrations_per_node", strtol(limit, NULL, 10));
@@ -136,12 +142,12 @@ static void say_properties(struct import *im)
     raise_fence_timeout(im);
 }
 
-static void say_ambiguous_levels(struct import *im)
+static void remark_on_ambiguous_levels(struct import *im)
 {
     struct json_object *nodes = out_get(im->facts, "ambiguous_levels");
 
     if (out_length(nodes) > 0) {
-        import_say(
+        import_add_remark(
             im, REMARK_TO_DO, "fencing-topology",
             "in the imported configuration, check the fence devices of the nodes named above",
             "the fencing levels for %s are defined by more than one target-pattern or target-attribute; "
@@ -152,7 +158,7 @@ static void say_ambiguous_levels(struct import *im)
 
 /* ---- resources that are not VMs ---- */
 
-static void say_resource(struct import *im, struct json_object *r)
+static void remark_on_resource(struct import *im, struct json_object *r)
 {
     const char *id = out_text(r, "id"), *class = out_text(r, "class"), *type = out_text(r, "type");
     char remedy[256];
@@ -163,12 +169,12 @@ static void say_resource(struct import *im, struct json_object *r)
         return;
     }
     if (strcmp(class, "bundle") == 0) {
-        import_say(im, REMARK_LEFT_OUT, id, "run the bundle's containers in a VM",
-                   "the resource is a container bundle, and clusterd runs only VMs");
+        import_add_remark(im, REMARK_LEFT_OUT, id, "run the bundle's containers in a VM",
+                          "the resource is a container bundle, and clusterd runs only VMs");
         return;
     }
     if (strcmp(type, "iscsi") == 0) {
-        import_say(
+        import_add_remark(
             im, REMARK_TO_DO, id,
             "run on each host: iscsiadm --mode node --targetname TARGET --op update --name node.startup "
             "--value automatic && iscsiadm --mode node --targetname TARGET --login",
@@ -188,34 +194,34 @@ static void say_resource(struct import *im, struct json_object *r)
                        "run this service in a VM, or enable it on one host: systemctl enable --now %.60s",
                        type);
     }
-    import_say(im, REMARK_LEFT_OUT, id, remedy,
-               "the resource is not a VM (%s:%s), and clusterd runs only VMs", class, type);
+    import_add_remark(im, REMARK_LEFT_OUT, id, remedy,
+                      "the resource is not a VM (%s:%s), and clusterd runs only VMs", class, type);
 }
 
-static void say_others(struct import *im)
+static void remark_on_unsupported(struct import *im)
 {
     struct json_object *resources = out_get(im->facts, "resources"), *tickets = out_get(im->facts, "tickets");
 
     for (size_t i = 0; i < out_length(resources); i++) {
-        say_resource(im, json_object_array_get_idx(resources, i));
+        remark_on_resource(im, json_object_array_get_idx(resources, i));
     }
     for (size_t i = 0; i < out_length(tickets); i++) {
         struct json_object *t = json_object_array_get_idx(tickets, i);
 
-        import_say(im, REMARK_LEFT_OUT, out_text(t, "id"), NULL,
-                   "the constraint depends on ticket '%s', and clusterd does not support tickets",
-                   out_text(t, "ticket"));
+        import_add_remark(im, REMARK_LEFT_OUT, out_text(t, "id"), NULL,
+                          "the constraint depends on ticket '%s', and clusterd does not support tickets",
+                          out_text(t, "ticket"));
     }
     if (out_bool(im->facts, "acls")) {
-        import_say(im, REMARK_LEFT_OUT, "acls", NULL,
-                   "access control lists are not imported; root has full access");
+        import_add_remark(im, REMARK_LEFT_OUT, "acls", NULL,
+                          "access control lists are not imported; root has full access");
     }
 }
 
 void import_options(struct import *im)
 {
-    say_nodes(im);
-    say_properties(im);
-    say_ambiguous_levels(im);
-    say_others(im);
+    remark_on_nodes(im);
+    convert_properties(im);
+    remark_on_ambiguous_levels(im);
+    remark_on_unsupported(im);
 }

@@ -36,7 +36,7 @@ static bool is_too_deep(struct json_object *vms)
 
 /* Makes VM `then` start after VM `first`. Returns false, and changes nothing, if the cluster would refuse
  * that. */
-static bool start_after(struct import *im, const char *then, const char *first)
+static bool add_start_after(struct import *im, const char *then, const char *first)
 {
     struct json_object *vms = out_get(im->model, "vms"), *settings = out_get(out_get(vms, then), "settings");
     char old[OPTION_TEXT_SIZE], list[OPTION_TEXT_SIZE], name[NAME_SIZE];
@@ -60,22 +60,25 @@ static bool start_after(struct import *im, const char *then, const char *first)
 }
 
 /* Imports the start order of two VMs. `order` is the constraint, or NULL for a group. */
-static void put_pair(struct import *im, const char *id, struct json_object *order, const char *first,
-                     const char *then)
+static void put_ordered_pair(struct import *im, const char *id, struct json_object *order, const char *first,
+                             const char *then)
 {
     if (out_bool(order, "special")) {
-        import_say(im, REMARK_LEFT_OUT, id, SET_BY_HAND,
-                   "clusterd can only make a VM wait until other VMs have started, but this order constraint "
-                   "uses Serialize, require-all=false or an action other than start");
-    } else if (!start_after(im, then, first)) {
-        import_say(im, REMARK_LEFT_OUT, id, SET_BY_HAND,
-                   "part of the start order is not imported, because it is circular, has more than %d steps, "
-                   "or makes a VM wait for too many others",
-                   CHAIN_MAX);
+        import_add_remark(
+            im, REMARK_LEFT_OUT, id, SET_BY_HAND,
+            "clusterd can only make a VM wait until other VMs have started, but this order constraint "
+            "uses Serialize, require-all=false or an action other than start");
+    } else if (!add_start_after(im, then, first)) {
+        import_add_remark(
+            im, REMARK_LEFT_OUT, id, SET_BY_HAND,
+            "part of the start order is not imported, because it is circular, has more than %d steps, "
+            "or makes a VM wait for too many others",
+            CHAIN_MAX);
     } else if (!out_bool(order, "optional")) {
-        import_say(im, REMARK_DIFFERS, id, NULL,
-                   "the start order is imported as start_after; unlike in Pacemaker, a VM keeps running when "
-                   "an earlier VM stops, and starts even if an earlier VM cannot");
+        import_add_remark(
+            im, REMARK_DIFFERS, id, NULL,
+            "the start order is imported as start_after; unlike in Pacemaker, a VM keeps running when "
+            "an earlier VM stops, and starts even if an earlier VM cannot");
     }
 }
 
@@ -89,7 +92,7 @@ static void put_sets(struct import *im, const char *id, struct json_object *orde
 
         for (size_t then = 0; then < out_length(vms); then++) {
             for (size_t first = 0; first < out_length(before); first++) {
-                put_pair(im, id, order, text_at(before, first), text_at(vms, then));
+                put_ordered_pair(im, id, order, text_at(before, first), text_at(vms, then));
             }
         }
         if (out_length(vms) > 0) {
@@ -109,7 +112,7 @@ void import_orders(struct import *im)
         AUTO_JSON struct json_object *vms = import_vms_of(im, json_object_iter_peek_value(&it));
 
         for (size_t i = 1; i < out_length(vms); i++) {
-            put_pair(im, json_object_iter_peek_name(&it), NULL, text_at(vms, i - 1), text_at(vms, i));
+            put_ordered_pair(im, json_object_iter_peek_name(&it), NULL, text_at(vms, i - 1), text_at(vms, i));
         }
     }
     for (size_t i = 0; i < out_length(orders); i++) {

@@ -22,7 +22,7 @@
 /* Whether Pacemaker on a host still manages the VMs. */
 enum word { RELEASED, MANAGED, UNKNOWN };
 
-static enum word judge(struct json_object *answer, struct json_object *origin)
+static enum word classify_host_reply(struct json_object *answer, struct json_object *origin)
 {
     struct json_object *facts = out_get(answer, "pacemaker"), *has = out_get(facts, "resources"),
                        *vms = out_get(origin, "resources"), *ids;
@@ -71,8 +71,8 @@ static int find_hosts(struct cli *c, struct json_object *origin, struct json_obj
 
 /* Queries the nodes. Appends to `managed` those where Pacemaker manages the VMs, and to `unknown` the
  * hosts that could not be checked. */
-static void ask_all(struct json_object *hosts, struct json_object *origin, struct json_object *managed,
-                    struct json_object *unknown)
+static void query_pacemaker_state(struct json_object *hosts, struct json_object *origin,
+                                  struct json_object *managed, struct json_object *unknown)
 {
     struct asked *asked = calloc((size_t)json_object_object_length(hosts) + 1, sizeof *asked);
     struct json_object *request = json_object_new_object(), *topics = json_object_new_array();
@@ -89,14 +89,14 @@ static void ask_all(struct json_object *hosts, struct json_object *origin, struc
 
         if (json_object_get_boolean(json_object_iter_peek_value(&it))) {
             asked[n++] = (struct asked){
-                .host = host, .way = ask_is_here(host) ? ASK_HERE : ASK_CLUSTER, .request = request};
+                .host = host, .way = ask_is_local_host(host) ? ASK_HERE : ASK_CLUSTER, .request = request};
         } else {
             append_text(unknown, host);
         }
     }
     ask_hosts("inspect", asked, n, ASK_MS);
     for (unsigned i = 0; i < n; i++) {
-        enum word word = judge(asked[i].result, origin);
+        enum word word = classify_host_reply(asked[i].result, origin);
 
         if (word != RELEASED) {
             append_text(word == MANAGED ? managed : unknown, asked[i].host);
@@ -140,7 +140,7 @@ static bool has_exclusive(struct json_object *model)
 {
     JSON_EACH(out_get(model, "volumes"), it)
     {
-        if (import_is(json_object_iter_peek_value(&it), "type", "exclusive")) {
+        if (import_member_is(json_object_iter_peek_value(&it), "type", "exclusive")) {
             return true;
         }
     }
@@ -155,7 +155,7 @@ int import_check_released(struct cli *c, struct json_object *model)
     int rc = origin != NULL ? find_hosts(c, origin, &hosts) : 0;
 
     if (rc == 0 && origin != NULL) {
-        ask_all(hosts, origin, managed, unknown);
+        query_pacemaker_state(hosts, origin, managed, unknown);
         rc = check_uuids(c, out_get(model, "vms"));
     }
     if (rc == 0 && out_length(managed) > 0) {

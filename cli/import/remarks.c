@@ -14,8 +14,8 @@
 
 static const char *const kinds[REMARKS] = {"to do", "left out", "differs"};
 
-void import_say(struct import *im, enum remark kind, const char *name, const char *remedy, const char *fmt,
-                ...)
+void import_add_remark(struct import *im, enum remark kind, const char *name, const char *remedy,
+                       const char *fmt, ...)
 {
     char text[1024], key[1400];
     struct json_object *o, *names;
@@ -57,29 +57,29 @@ struct json_object *import_remarks(struct import *im)
     return list;
 }
 
-bool import_is(struct json_object *o, const char *key, const char *value)
+bool import_member_is(struct json_object *o, const char *key, const char *value)
 {
     const char *is = get_text(o, key);
 
     return is != NULL && strcasecmp(is, value) == 0;
 }
 
-bool import_is_any(struct json_object *o, const char *key, const char *const *values)
+bool import_member_is_any(struct json_object *o, const char *key, const char *const *values)
 {
-    while (*values != NULL && !import_is(o, key, *values)) {
+    while (*values != NULL && !import_member_is(o, key, *values)) {
         values++;
     }
     return *values != NULL;
 }
 
-bool import_true(struct json_object *o, const char *key, bool otherwise)
+bool import_boolean(struct json_object *o, const char *key, bool otherwise)
 {
     static const char *const words[] = {"true", "on", "yes", "y", "1", NULL};
 
-    return get_text(o, key) == NULL ? otherwise : import_is_any(o, key, words);
+    return get_text(o, key) == NULL ? otherwise : import_member_is_any(o, key, words);
 }
 
-int64_t import_ms(const char *text)
+int64_t import_duration_ms(const char *text)
 {
     static const struct {
         const char *unit;
@@ -101,7 +101,7 @@ int64_t import_ms(const char *text)
     return -1;
 }
 
-bool import_plain(const char *text)
+bool import_text_is_valid(const char *text)
 {
     size_t n = 0;
 
@@ -115,7 +115,7 @@ bool import_plain(const char *text)
     return n < EVENT_VALUE_MAX;
 }
 
-const char *import_node(struct import *im, const char *name, size_t len)
+const char *import_find_node(struct import *im, const char *name, size_t len)
 {
     struct json_object *nodes = out_get(im->facts, "nodes");
 
@@ -130,7 +130,7 @@ const char *import_node(struct import *im, const char *name, size_t len)
     return NULL;
 }
 
-void import_name(const char *text, struct json_object *taken, char out[64])
+void import_unique_name(const char *text, struct json_object *taken, char out[64])
 {
     char base[56];
     size_t n = 0;

@@ -65,7 +65,7 @@ struct places {
 };
 
 /* Returns the object `name` inside `o`, and creates it if it is missing. */
-static struct json_object *member(struct json_object *o, const char *name)
+static struct json_object *get_or_add_object(struct json_object *o, const char *name)
 {
     if (out_get(o, name) == NULL) {
         put_json(o, name, json_object_new_object());
@@ -75,7 +75,7 @@ static struct json_object *member(struct json_object *o, const char *name)
 
 static void add_location(struct places *p, const char *vm, struct json_object *location)
 {
-    struct json_object *sum = member(p->scores, vm);
+    struct json_object *sum = get_or_add_object(p->scores, vm);
 
     JSON_EACH(out_get(location, "scores"), it)
     {
@@ -83,8 +83,8 @@ static void add_location(struct places *p, const char *vm, struct json_object *l
         int score = json_object_get_int(json_object_iter_peek_value(&it));
 
         put_json(sum, node, json_object_new_int(add_scores((int)out_int(sum, node), score)));
-        if (import_is(location, "discovery", "exclusive")) {
-            put_json(member(p->only, vm), node, NULL);
+        if (import_member_is(location, "discovery", "exclusive")) {
+            put_json(get_or_add_object(p->only, vm), node, NULL);
         }
     }
 }
@@ -101,11 +101,12 @@ static void add_locations(struct import *im, struct places *p)
             add_location(p, text_at(vms, k), l);
         }
         if (out_length(vms) > 0 && strncmp(out_text(l, "id"), "cli-", 4) == 0) {
-            import_say(im, REMARK_DIFFERS, out_text(l, "id"),
-                       "if the rule is not needed, remove it: clusterctl rule remove RULE",
-                       "this constraint is left over from a manual move in Pacemaker; it was imported as a "
-                       "permanent rule for where to run %s",
-                       out_join(vms));
+            import_add_remark(
+                im, REMARK_DIFFERS, out_text(l, "id"),
+                "if the rule is not needed, remove it: clusterctl rule remove RULE",
+                "this constraint is left over from a manual move in Pacemaker; it was imported as a "
+                "permanent rule for where to run %s",
+                out_join(vms));
         }
         json_object_put(vms);
     }
@@ -119,12 +120,12 @@ static bool may_run(struct import *im, const struct places *p, const char *vm, c
     if (score <= -INFINITE || (only != NULL && !json_object_object_get_ex(only, node, NULL))) {
         return false;
     }
-    return import_true(out_get(im->facts, "properties"), "symmetric-cluster", true) ||
+    return import_boolean(out_get(im->facts, "properties"), "symmetric-cluster", true) ||
            (out_get(scores, node) != NULL && score >= 0);
 }
 
 /* Whether the nodes below the best score have different scores, which an owners rule cannot express. */
-static bool has_ranks(struct json_object *possible, struct json_object *scores, int best)
+static bool has_unequal_lower_scores(struct json_object *possible, struct json_object *scores, int best)
 {
     int other = best;
 
@@ -167,10 +168,10 @@ static void put_owners(struct import *im, const char *vm, struct json_object *sc
         put_rule(im, "owners", vms, out_length(possible) < members ? json_object_get(possible) : NULL,
                  likes ? json_object_get(preferred) : NULL);
     }
-    if (likes && has_ranks(possible, scores, best)) {
-        import_say(im, REMARK_DIFFERS, vm, NULL,
-                   "location scores are simplified: the nodes with the highest score become the VM's "
-                   "preferred nodes, and all others rank equally");
+    if (likes && has_unequal_lower_scores(possible, scores, best)) {
+        import_add_remark(im, REMARK_DIFFERS, vm, NULL,
+                          "location scores are simplified: the nodes with the highest score become the VM's "
+                          "preferred nodes, and all others rank equally");
     }
     json_object_put(preferred);
 }
@@ -199,10 +200,11 @@ static void put_all_owners(struct import *im)
             put_owners(im, vm, out_get(p.scores, vm), possible, members);
         } else if (members > 0) {
             put_text(json_object_iter_peek_value(&it), "wanted", "stopped");
-            import_say(im, REMARK_DIFFERS, vm,
-                       "allow the VM on some nodes (clusterctl rule add owners VM --possible NODE,…), then "
-                       "start it: clusterctl vm start VM",
-                       "the VM's location constraints exclude every node, so the VM is imported as stopped");
+            import_add_remark(
+                im, REMARK_DIFFERS, vm,
+                "allow the VM on some nodes (clusterctl rule add owners VM --possible NODE,…), then "
+                "start it: clusterctl vm start VM",
+                "the VM's location constraints exclude every node, so the VM is imported as stopped");
         }
     }
     json_object_put(p.scores);
@@ -211,7 +213,7 @@ static void put_all_owners(struct import *im)
 
 /* ---- together, apart ---- */
 
-static struct json_object *both(struct json_object *a, struct json_object *b)
+static struct json_object *list_of_two(struct json_object *a, struct json_object *b)
 {
     struct json_object *list = json_object_new_array();
 
@@ -221,7 +223,7 @@ static struct json_object *both(struct json_object *a, struct json_object *b)
 }
 
 /* Returns the VMs of all the sets in one list without duplicates, owned by the caller. */
-static struct json_object *join(struct import *im, struct json_object *sets)
+static struct json_object *vms_of_all_sets(struct import *im, struct json_object *sets)
 {
     struct json_object *all = json_object_new_array(), *vms;
 
@@ -241,7 +243,7 @@ static struct json_object *join(struct import *im, struct json_object *sets)
  * If no set has more than one VM, a single rule suffices. */
 static void put_apart(struct import *im, const char *id, struct json_object *sets)
 {
-    AUTO_JSON struct json_object *all = join(im, sets);
+    AUTO_JSON struct json_object *all = vms_of_all_sets(im, sets);
     size_t n = out_length(sets), single = 0, pairs = 0;
 
     for (size_t i = 0; i < n; i++) {
@@ -265,22 +267,22 @@ static void put_apart(struct import *im, const char *id, struct json_object *set
                                        *other = json_object_array_get_idx(b, y);
 
                     if (!json_object_equal(one, other)) {
-                        put_rule(im, "apart", both(one, other), NULL, NULL);
+                        put_rule(im, "apart", list_of_two(one, other), NULL, NULL);
                     }
                 }
             }
         }
     }
     if (pairs == RULES_MAX) {
-        import_say(im, REMARK_LEFT_OUT, id,
-                   "manually add the rules that you need: clusterctl rule add apart VM VM…",
-                   "converting the constraint would create more than %u placement rules", RULES_MAX);
+        import_add_remark(im, REMARK_LEFT_OUT, id,
+                          "manually add the rules that you need: clusterctl rule add apart VM VM…",
+                          "converting the constraint would create more than %u placement rules", RULES_MAX);
     }
 }
 
 /* Whether the set has a resource that is not cloned. A clone runs on many nodes, so two VMs colocated with
  * it need not be together. */
-static bool is_single(struct import *im, struct json_object *set)
+static bool has_uncloned_resource(struct import *im, struct json_object *set)
 {
     for (size_t i = 0; i < out_length(set); i++) {
         if (!json_object_object_get_ex(im->cloned, text_at(set, i), NULL)) {
@@ -298,11 +300,11 @@ static void put_together(struct import *im, struct json_object *sets)
     for (size_t i = 0; i <= out_length(sets); i++) {
         struct json_object *set = i < out_length(sets) ? json_object_array_get_idx(sets, i) : NULL, *vms;
 
-        if (set != NULL && is_single(im, set)) {
+        if (set != NULL && has_uncloned_resource(im, set)) {
             append_json(chain, json_object_get(set));
             continue;
         }
-        vms = out_length(chain) > 1 ? join(im, chain) : NULL;
+        vms = out_length(chain) > 1 ? vms_of_all_sets(im, chain) : NULL;
         if (out_length(vms) > 1) {
             put_rule(im, "together", json_object_get(vms), NULL, NULL);
         }
@@ -314,7 +316,8 @@ static void put_together(struct import *im, struct json_object *sets)
 }
 
 /* Adds a remark if the constraint ties the VM to a resource that is neither a VM nor imported storage. */
-static void say_other(struct import *im, const char *id, struct json_object *sets, struct json_object *vms)
+static void remark_on_non_vm(struct import *im, const char *id, struct json_object *sets,
+                             struct json_object *vms)
 {
     for (size_t i = 0; i < out_length(sets); i++) {
         struct json_object *set = json_object_array_get_idx(sets, i);
@@ -323,9 +326,10 @@ static void say_other(struct import *im, const char *id, struct json_object *set
             const char *other = text_at(set, k);
 
             if (!json_object_object_get_ex(im->vm_of, other, NULL)) {
-                import_say(im, REMARK_LEFT_OUT, id, NULL,
-                           "the constraint ties %s to '%s', which is not a VM and is not managed by clusterd",
-                           out_join(vms), other);
+                import_add_remark(
+                    im, REMARK_LEFT_OUT, id, NULL,
+                    "the constraint ties %s to '%s', which is not a VM and is not managed by clusterd",
+                    out_join(vms), other);
                 return;
             }
         }
@@ -334,38 +338,40 @@ static void say_other(struct import *im, const char *id, struct json_object *set
 
 static void put_colocation(struct import *im, struct json_object *o)
 {
-    struct json_object *sets = out_get(o, "sets"), *vms = join(im, sets);
+    struct json_object *sets = out_get(o, "sets"), *vms = vms_of_all_sets(im, sets);
     int score = (int)out_int(o, "score");
     const char *id = out_text(o, "id");
 
     if (out_length(vms) == 0 || score == 0) {
         /* the constraint does not affect any VM */
     } else if (out_length(vms) == 1) {
-        say_other(im, id, sets, vms);
-    } else if (get_text(o, "attribute") != NULL && !import_is(o, "attribute", "#uname")) {
-        import_say(im, REMARK_LEFT_OUT, id,
-                   "restrict the VMs to nodes that share one value of that attribute: clusterctl rule add "
-                   "owners VM --possible NODE,…",
-                   "the constraint groups nodes by the attribute '%s', but clusterd rules apply only to "
-                   "individual nodes",
-                   out_text(o, "attribute"));
+        remark_on_non_vm(im, id, sets, vms);
+    } else if (get_text(o, "attribute") != NULL && !import_member_is(o, "attribute", "#uname")) {
+        import_add_remark(
+            im, REMARK_LEFT_OUT, id,
+            "restrict the VMs to nodes that share one value of that attribute: clusterctl rule add "
+            "owners VM --possible NODE,…",
+            "the constraint groups nodes by the attribute '%s', but clusterd rules apply only to "
+            "individual nodes",
+            out_text(o, "attribute"));
     } else if (out_length(vms) > RULE_VMS_MAX) {
-        import_say(im, REMARK_LEFT_OUT, id,
-                   "split the VMs into smaller groups and add a rule for each: clusterctl rule add together "
-                   "VM VM…, or clusterctl rule add apart VM VM…",
-                   "the constraint has %zu VMs, but a rule can have at most %u", out_length(vms),
-                   RULE_VMS_MAX);
+        import_add_remark(
+            im, REMARK_LEFT_OUT, id,
+            "split the VMs into smaller groups and add a rule for each: clusterctl rule add together "
+            "VM VM…, or clusterctl rule add apart VM VM…",
+            "the constraint has %zu VMs, but a rule can have at most %u", out_length(vms), RULE_VMS_MAX);
     } else if (score >= INFINITE) {
         put_together(im, sets);
     } else if (score <= -INFINITE) {
         put_apart(im, id, sets);
     } else {
-        import_say(im, REMARK_LEFT_OUT, id,
-                   score < 0 ? "to add a mandatory rule instead: clusterctl rule add apart VM VM…"
-                             : "to add a mandatory rule instead: clusterctl rule add together VM VM…",
-                   "the constraint is only a preference to run %s on %s (score %d), and clusterd has only "
-                   "mandatory rules between VMs",
-                   out_join(vms), score < 0 ? "different nodes" : "the same node", score);
+        import_add_remark(
+            im, REMARK_LEFT_OUT, id,
+            score < 0 ? "to add a mandatory rule instead: clusterctl rule add apart VM VM…"
+                      : "to add a mandatory rule instead: clusterctl rule add together VM VM…",
+            "the constraint is only a preference to run %s on %s (score %d), and clusterd has only "
+            "mandatory rules between VMs",
+            out_join(vms), score < 0 ? "different nodes" : "the same node", score);
     }
     json_object_put(vms);
 }

@@ -28,12 +28,12 @@ static const char *const unrelated_agents[] = {"iscsi", "IPaddr", "IPaddr2", "Ro
 
 static bool is_agent(struct json_object *r, const char *const *types)
 {
-    return import_is(r, "class", "ocf") && import_is_any(r, "type", types);
+    return import_member_is(r, "class", "ocf") && import_member_is_any(r, "type", types);
 }
 
 bool stack_is_mount(struct json_object *r)
 {
-    return import_is(r, "class", "ocf") && import_is(r, "type", "Filesystem");
+    return import_member_is(r, "class", "ocf") && import_member_is(r, "type", "Filesystem");
 }
 
 /* ---- dependencies ---- */
@@ -50,14 +50,14 @@ static struct json_object *find_resource(struct import *im, const char *id)
     return NULL;
 }
 
-static void add_below(struct import *im, struct json_object *r, struct json_object *seen,
-                      struct json_object *below);
+static void add_dependencies(struct import *im, struct json_object *r, struct json_object *seen,
+                             struct json_object *below);
 
 static void add_resource(struct import *im, struct json_object *r, struct json_object *seen,
                          struct json_object *below)
 {
     if (r != NULL && out_get(seen, out_text(r, "id")) == NULL) {
-        add_below(im, r, seen, below);
+        add_dependencies(im, r, seen, below);
         append_json(below, json_object_get(r));
     }
 }
@@ -87,8 +87,8 @@ static void add_constrained(struct import *im, struct json_object *sets, const c
 
 /* Appends the resources that `r` depends on through groups and constraints. Colocation has no reliable
  * direction, so it counts only for clones, to detect DRBD that has no order constraint. */
-static void add_below(struct import *im, struct json_object *r, struct json_object *seen,
-                      struct json_object *below)
+static void add_dependencies(struct import *im, struct json_object *r, struct json_object *seen,
+                             struct json_object *below)
 {
     struct json_object *all = out_get(im->facts, "resources"), *orders = out_get(im->facts, "orders"),
                        *colocations = out_get(im->facts, "colocations"), *o;
@@ -116,18 +116,18 @@ static void add_below(struct import *im, struct json_object *r, struct json_obje
 
 /* Returns the resources that Pacemaker starts before `r` (may be NULL), in start order. The caller owns
  * the list. */
-static struct json_object *list_below(struct import *im, struct json_object *r)
+static struct json_object *list_dependencies(struct import *im, struct json_object *r)
 {
     AUTO_JSON struct json_object *seen = json_object_new_object();
     struct json_object *below = json_object_new_array();
 
     if (r != NULL) {
-        add_below(im, r, seen, below);
+        add_dependencies(im, r, seen, below);
     }
     return below;
 }
 
-static bool contains(struct json_object *list, struct json_object *r)
+static bool list_contains(struct json_object *list, struct json_object *r)
 {
     for (size_t i = 0; i < out_length(list); i++) {
         if (json_object_array_get_idx(list, i) == r) {
@@ -229,17 +229,17 @@ struct json_object *stack_lvm(struct import *im, const char *device)
 
 bool stack_on_drbd(struct import *im, struct json_object *mount)
 {
-    AUTO_JSON struct json_object *below = list_below(im, mount);
+    AUTO_JSON struct json_object *below = list_dependencies(im, mount);
     char device[STACK_PATH_SIZE];
     bool is_block = stack_device(mount, device), drbd = strncmp(device, "/dev/drbd", 9) == 0;
 
     for (size_t i = 0; is_block && i < out_length(below); i++) {
-        drbd = drbd || import_is(json_object_array_get_idx(below, i), "type", "drbd");
+        drbd = drbd || import_member_is(json_object_array_get_idx(below, i), "type", "drbd");
     }
     return drbd;
 }
 
-static int refuse(struct err *err, const char *remedy, const char *why, struct json_object *r)
+static int refuse_resource(struct err *err, const char *remedy, const char *why, struct json_object *r)
 {
     (void)err_set(err, RC_REFUSED, "%s resource '%s' (%s)", why, out_text(r, "id"), out_text(r, "type"));
     err_hint(err, "%s", remedy);
@@ -250,17 +250,18 @@ int stack_check_device(struct import *im, const char *device, const char *vm, st
 {
     static const char *const raid[] = {"Raid1", "mdraid", NULL};
     struct json_object *lvm = stack_lvm(im, device);
-    AUTO_JSON struct json_object *below = list_below(im, lvm != NULL ? lvm : find_resource(im, vm));
+    AUTO_JSON struct json_object *below = list_dependencies(im, lvm != NULL ? lvm : find_resource(im, vm));
 
     for (size_t i = 0; i < out_length(below); i++) {
         struct json_object *r = json_object_array_get_idx(below, i);
 
-        if (import_is(r, "type", "drbd") && strncmp(device, "/dev/drbd", 9) != 0) {
-            return refuse(err, PER_VM_DRBD,
-                          "clusterd promotes DRBD only if a VM uses it directly, but the disk depends on", r);
+        if (import_member_is(r, "type", "drbd") && strncmp(device, "/dev/drbd", 9) != 0) {
+            return refuse_resource(
+                err, PER_VM_DRBD,
+                "clusterd promotes DRBD only if a VM uses it directly, but the disk depends on", r);
         }
         if (is_agent(r, raid) && get_text(r, "clone") == NULL) {
-            return refuse(
+            return refuse_resource(
                 err, "move the disk to storage that all hosts can use simultaneously; see docs/storage.md",
                 "only one host at a time may assemble the RAID array of", r);
         }
@@ -278,20 +279,20 @@ static int check_unshared(struct import *im, struct json_object *mount, const ch
     struct json_object *all = out_get(im->facts, "resources"), *lvm = stack_lvm(im, device);
     char other[STACK_PATH_SIZE];
 
-    lvm = contains(chain, lvm) ? lvm : NULL;
+    lvm = list_contains(chain, lvm) ? lvm : NULL;
     for (size_t i = 0; i < out_length(disks); i++) {
         struct json_object *d = json_object_array_get_idx(disks, i);
         const char *path = out_text(d, "path");
 
         if (strcmp(path, device) == 0 || (lvm != NULL && is_in_group(path, stack_group(lvm)))) {
-            return refuse(err, remedy, "it shares its storage with a disk of",
-                          find_resource(im, out_text(d, "vm")));
+            return refuse_resource(err, remedy, "it shares its storage with a disk of",
+                                   find_resource(im, out_text(d, "vm")));
         }
     }
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *r = json_object_array_get_idx(all, i);
         bool is_other = r != mount && stack_is_mount(r) && stack_device(r, other);
-        AUTO_JSON struct json_object *below = list_below(im, is_other ? r : NULL);
+        AUTO_JSON struct json_object *below = list_dependencies(im, is_other ? r : NULL);
         bool shared =
             is_other && (strcmp(other, device) == 0 || (lvm != NULL && is_in_group(other, stack_group(lvm))));
 
@@ -299,11 +300,11 @@ static int check_unshared(struct import *im, struct json_object *mount, const ch
         for (size_t k = 0; is_other && k < out_length(chain); k++) {
             struct json_object *link = json_object_array_get_idx(chain, k);
 
-            shared = shared || (link != mount && contains(below, link) &&
+            shared = shared || (link != mount && list_contains(below, link) &&
                                 (link != lvm || stack_lvm(im, other) == NULL));
         }
         if (shared) {
-            return refuse(err, remedy, "it shares its storage with", r);
+            return refuse_resource(err, remedy, "it shares its storage with", r);
         }
     }
     return 0;
@@ -316,22 +317,22 @@ static int find_chain(struct import *im, struct json_object *mount, const char *
     struct json_object *lvm = stack_lvm(im, device);
     AUTO_JSON struct json_object *seen = json_object_new_object(), *below = json_object_new_array();
 
-    add_below(im, mount, seen, below);
+    add_dependencies(im, mount, seen, below);
     add_resource(im, lvm, seen, below);
     for (size_t i = 0; i < out_length(below); i++) {
         struct json_object *r = json_object_array_get_idx(below, i);
 
-        if (import_is(r, "type", "drbd")) {
-            return refuse(err, PER_VM_DRBD, "clusterd cannot promote", r);
+        if (import_member_is(r, "type", "drbd")) {
+            return refuse_resource(err, PER_VM_DRBD, "clusterd cannot promote", r);
         }
-        if (get_text(r, "clone") != NULL || import_is(r, "class", "stonith") || stack_is_mount(r) ||
+        if (get_text(r, "clone") != NULL || import_member_is(r, "class", "stonith") || stack_is_mount(r) ||
             import_is_vm(r) || is_agent(r, unrelated_agents)) {
             continue;
         }
         if (r == lvm || is_agent(r, device_agents)) {
             append_json(chain, json_object_get(r));
         } else if (lvm == NULL || !is_agent(r, lvm_agents)) {
-            return refuse(err, BY_HAND, "the import cannot determine whether it needs", r);
+            return refuse_resource(err, BY_HAND, "the import cannot determine whether it needs", r);
         }
     }
     return 0;
@@ -357,7 +358,7 @@ static void append_agent(struct json_object *r, struct json_object *words)
 }
 
 /* Checks the agents and their parameters as `volume add` does. */
-static int check_words(struct json_object *words, struct err *err)
+static int check_agent_list(struct json_object *words, struct err *err)
 {
     char text[2 * OCF_AGENTS_SIZE] = "";
 
@@ -365,7 +366,7 @@ static int check_words(struct json_object *words, struct err *err)
         const char *word = text_at(words, i);
         size_t len = strlen(text);
 
-        if (!import_plain(word) || word[0] == '_' || strcspn(word, "=") > 63) {
+        if (!import_text_is_valid(word) || word[0] == '_' || strcspn(word, "=") > 63) {
             return err_set(err, RC_REFUSED, "one of its agents has an invalid parameter");
         }
         (void)snprintf(text + len, sizeof text - len, "%s\n", word);
@@ -395,7 +396,7 @@ int stack_exclusive(struct import *im, struct json_object *mount, struct json_ob
         for (size_t i = 0; i < out_length(chain); i++) {
             append_agent(json_object_array_get_idx(chain, i), words);
         }
-        (void)check_words(words, err);
+        (void)check_agent_list(words, err);
     }
     return err->rc;
 }

@@ -31,23 +31,24 @@ bool import_is_vm(struct json_object *r)
 {
     const char *type = get_text(r, "type");
 
-    return import_is(r, "class", "ocf") &&
+    return import_member_is(r, "class", "ocf") &&
            ((type != NULL && strstr(type, "VirtualDomain") != NULL) ||
-            (import_is(r, "provider", "clusterd") && import_is(r, "type", "VirtualMachine")));
+            (import_member_is(r, "provider", "clusterd") && import_member_is(r, "type", "VirtualMachine")));
 }
 
 /* Adds a remark if the resource is a container or a guest of another hypervisor, which clusterd cannot
  * run. */
-static void refuse_other(struct import *im, struct json_object *r)
+static void remark_on_other_guest(struct import *im, struct json_object *r)
 {
     static const char *const others[] = {"Xen", "ManageVE", "lxc",    "docker", "podman",
                                          "rkt", "vmware",   "VMware", "KVM",    "lxd-info"};
 
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-        if (import_is(r, "class", "ocf") && import_is(r, "type", others[i])) {
-            import_say(im, REMARK_LEFT_OUT, get_text(r, "id"),
-                       "convert the guest to a libvirt/QEMU VM, or run it inside such a VM",
-                       "the resource is a %s guest, and clusterd runs only libvirt/QEMU VMs", others[i]);
+        if (import_member_is(r, "class", "ocf") && import_member_is(r, "type", others[i])) {
+            import_add_remark(im, REMARK_LEFT_OUT, get_text(r, "id"),
+                              "convert the guest to a libvirt/QEMU VM, or run it inside such a VM",
+                              "the resource is a %s guest, and clusterd runs only libvirt/QEMU VMs",
+                              others[i]);
             put_json(im->vm_of, get_text(r, "id"), NULL); /* prevents a second remark */
         }
     }
@@ -74,26 +75,28 @@ static char *read_domain(const char *path, size_t *len)
     return text;
 }
 
-static bool is_foreign(const char *hypervisor)
+static bool is_other_hypervisor(const char *hypervisor)
 {
     return hypervisor != NULL && strstr(hypervisor, "qemu") == NULL && strstr(hypervisor, "kvm") == NULL;
 }
 
-static void load(struct import *im, struct guest *g)
+static void load_domain_xml(struct import *im, struct guest *g)
 {
     struct json_object *parameters = out_get(g->resource, "parameters");
     const char *config = get_text(parameters, "config"), *hypervisor = get_text(parameters, "hypervisor");
     char path[PATH_MAX], remedy[PATH_MAX + 100];
 
-    if (is_foreign(hypervisor)) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "convert the guest to a libvirt/QEMU VM",
-                   "the VM's hypervisor is '%s', and clusterd runs only QEMU VMs", hypervisor);
+    if (is_other_hypervisor(hypervisor)) {
+        import_add_remark(im, REMARK_LEFT_OUT, g->id, "convert the guest to a libvirt/QEMU VM",
+                          "the VM's hypervisor is '%s', and clusterd runs only QEMU VMs", hypervisor);
     } else if (get_text(g->resource, "clone") != NULL) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "add a separate VM for each instance: clusterctl vm add FILE",
-                   "the resource is a clone, and clusterd runs only one instance of each VM");
+        import_add_remark(im, REMARK_LEFT_OUT, g->id,
+                          "add a separate VM for each instance: clusterctl vm add FILE",
+                          "the resource is a clone, and clusterd runs only one instance of each VM");
     } else if (config == NULL) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "add the VM from its domain XML: clusterctl vm add FILE",
-                   "the resource has no 'config' parameter, so its domain XML is unknown");
+        import_add_remark(im, REMARK_LEFT_OUT, g->id,
+                          "add the VM from its domain XML: clusterctl vm add FILE",
+                          "the resource has no 'config' parameter, so its domain XML is unknown");
     } else {
         (void)snprintf(path, sizeof path, "%s%s%s", im->root, config[0] == '/' ? "" : "/", config);
         g->xml = read_domain(path, &g->len);
@@ -101,8 +104,8 @@ static void load(struct import *im, struct guest *g)
             (void)snprintf(remedy, sizeof remedy,
                            "copy that file to the same path on this host; or copy it to that path under a "
                            "directory DIR, and pass --root DIR");
-            import_say(im, REMARK_LEFT_OUT, g->id, remedy, "cannot read the VM's domain XML '%s': %s", path,
-                       strerror(errno));
+            import_add_remark(im, REMARK_LEFT_OUT, g->id, remedy, "cannot read the VM's domain XML '%s': %s",
+                              path, strerror(errno));
         }
     }
 }
@@ -150,7 +153,7 @@ static void put_timeouts(struct json_object *resource, struct json_object *setti
     put_timeout(timeouts, "migrate_to", "migrate_timeout_ms", dflt.migrate_timeout_ms, settings);
 }
 
-static unsigned members(struct import *im)
+static unsigned count_full_nodes(struct import *im)
 {
     struct json_object *nodes = out_get(im->facts, "nodes");
     unsigned n = 0;
@@ -167,10 +170,10 @@ static void put_restarts(struct import *im, struct json_object *meta, struct jso
 {
     const char *threshold = get_text(meta, "migration-threshold");
     long n = threshold != NULL ? strtol(threshold, NULL, 10) : 0;
-    int64_t window = import_ms(get_text(meta, "failure-timeout"));
+    int64_t window = import_duration_ms(get_text(meta, "failure-timeout"));
 
     if (n > 0 && n < 1000) {
-        put_number(settings, "restart_limit", n * (long)members(im));
+        put_number(settings, "restart_limit", n * (long)count_full_nodes(im));
     }
     if (n > 0 && window > 0) {
         put_number(settings, "restart_window_ms", window);
@@ -181,12 +184,13 @@ static void put_migration(struct import *im, const char *vm, struct json_object 
                           struct json_object *settings)
 {
     if (get_text(meta, "allow-migrate") == NULL) {
-        import_say(im, REMARK_DIFFERS, vm, "to prevent migration: clusterctl vm set VM migration=none",
-                   "allow-migrate is not set, so Pacemaker moves this VM by stopping and restarting it; "
-                   "clusterd will live-migrate it instead");
-    } else if (!import_true(meta, "allow-migrate", false)) {
+        import_add_remark(
+            im, REMARK_DIFFERS, vm, "to prevent migration: clusterctl vm set VM migration=none",
+            "allow-migrate is not set, so Pacemaker moves this VM by stopping and restarting it; "
+            "clusterd will live-migrate it instead");
+    } else if (!import_boolean(meta, "allow-migrate", false)) {
         put_text(settings, "migration", "none");
-        import_say(
+        import_add_remark(
             im, REMARK_DIFFERS, vm,
             "allow migration (clusterctl vm set VM migration=auto), or drain nodes with --blocked shutdown",
             "the VM is imported with migration disabled (allow-migrate is false), so draining its node will "
@@ -194,22 +198,22 @@ static void put_migration(struct import *im, const char *vm, struct json_object 
     }
 }
 
-static const char *wanted(struct import *im, const char *vm, struct json_object *resource)
+static const char *desired_state(struct import *im, const char *vm, struct json_object *resource)
 {
     struct json_object *meta = out_get(resource, "meta");
 
-    if (!import_true(out_get(im->facts, "properties"), "maintenance-mode", false) &&
+    if (!import_boolean(out_get(im->facts, "properties"), "maintenance-mode", false) &&
         !out_bool(resource, "managed")) {
-        import_say(im, REMARK_DIFFERS, vm,
-                   "to prevent automatic restarts: clusterctl vm set VM priority=none",
-                   "the VM is unmanaged in Pacemaker (is-managed is false), but clusterd will manage it, and "
-                   "restart it if it fails");
+        import_add_remark(
+            im, REMARK_DIFFERS, vm, "to prevent automatic restarts: clusterctl vm set VM priority=none",
+            "the VM is unmanaged in Pacemaker (is-managed is false), but clusterd will manage it, and "
+            "restart it if it fails");
     }
-    return import_is(meta, "target-role", "Stopped") ? "stopped" : "running";
+    return import_member_is(meta, "target-role", "Stopped") ? "stopped" : "running";
 }
 
 /* Adds a remark for each VirtualDomain parameter that clusterd ignores. */
-static void say_parameters(struct import *im, const char *vm, struct json_object *parameters)
+static void remark_on_parameters(struct import *im, const char *vm, struct json_object *parameters)
 {
     static const struct {
         const char *key, *text, *remedy;
@@ -248,19 +252,21 @@ static void say_parameters(struct import *im, const char *vm, struct json_object
         const char *value = get_text(parameters, known[i].key);
 
         if (value != NULL && value[0] != '\0') {
-            import_say(im, REMARK_DIFFERS, vm, known[i].remedy, "%s (%s)", known[i].text, known[i].key);
+            import_add_remark(im, REMARK_DIFFERS, vm, known[i].remedy, "%s (%s)", known[i].text,
+                              known[i].key);
         }
     }
-    if (import_true(parameters, "force_stop", false)) {
-        import_say(im, REMARK_DIFFERS, vm, "to power the VM off immediately: clusterctl vm stop --force VM",
-                   "to stop this VM, clusterd first asks the guest to shut down, whereas Pacemaker powers "
-                   "the VM off immediately (force_stop)");
+    if (import_boolean(parameters, "force_stop", false)) {
+        import_add_remark(
+            im, REMARK_DIFFERS, vm, "to power the VM off immediately: clusterctl vm stop --force VM",
+            "to stop this VM, clusterd first asks the guest to shut down, whereas Pacemaker powers "
+            "the VM off immediately (force_stop)");
     }
 }
 
 /* ---- adding VMs to the configuration ---- */
 
-static struct domain_volume *volumes(struct import *im, unsigned *n)
+static struct domain_volume *list_model_volumes(struct import *im, unsigned *n)
 {
     struct json_object *all = out_get(im->model, "volumes");
     struct domain_volume *list = calloc((size_t)json_object_object_length(all) + 1, sizeof *list);
@@ -276,13 +282,13 @@ static struct domain_volume *volumes(struct import *im, unsigned *n)
 
         /* With the old mount point as its source, disk paths on an exclusive volume are rewritten. */
         list[(*n)++] = (struct domain_volume){name, old != NULL ? old : get_text(v, "source"),
-                                              old == NULL && !import_is(v, "type", "directory")};
+                                              old == NULL && !import_member_is(v, "type", "directory")};
     }
     return list;
 }
 
 /* Checks the domain XML as `vm add` and `config check` do. Returns true if it has no errors. */
-static bool admit(struct domain_vm *d, const struct guest *g, struct admission *in, struct errs *all)
+static bool check_domain(struct domain_vm *d, const struct guest *g, struct admission *in, struct errs *all)
 {
     domain_vm_fini(d);
     memset(all, 0, sizeof *all);
@@ -294,11 +300,11 @@ static bool admit(struct domain_vm *d, const struct guest *g, struct admission *
     return all->n == 0;
 }
 
-static void refuse(struct import *im, const struct guest *g, const struct errs *all)
+static void remark_on_errors(struct import *im, const struct guest *g, const struct errs *all)
 {
     for (unsigned i = 0; i < all->n && i < ERRS_MAX; i++) {
-        import_say(im, REMARK_LEFT_OUT, g->id, all->v[i].hint[0] != '\0' ? all->v[i].hint : NULL, "%s",
-                   all->v[i].msg);
+        import_add_remark(im, REMARK_LEFT_OUT, g->id, all->v[i].hint[0] != '\0' ? all->v[i].hint : NULL, "%s",
+                          all->v[i].msg);
     }
 }
 
@@ -319,42 +325,43 @@ static const char *exclusive_volume(struct import *im, const struct domain_vm *d
     return NULL;
 }
 
-static void take(struct import *im, const struct guest *g, const struct domain_vm *d)
+static void put_vm(struct import *im, const struct guest *g, const struct domain_vm *d)
 {
     struct json_object *o = json_object_new_object(), *settings = json_object_new_object(),
                        *meta = out_get(g->resource, "meta");
     const char *exclusive = exclusive_volume(im, d);
 
-    put_text(o, "wanted", wanted(im, d->name, g->resource));
+    put_text(o, "wanted", desired_state(im, d->name, g->resource));
     put_json(o, "settings", settings);
     put_text(o, "xml", exclusive != NULL ? d->domain.xml : g->xml);
     if (d->host_cache) {
         put_text(settings, "host_cache", "accept");
-        import_say(im, REMARK_DIFFERS, d->name,
-                   "set cache='none' on the VM's disks, then disallow use of the host's page cache: "
-                   "clusterctl vm set VM host_cache=refuse",
-                   "the VM cannot live migrate, because its disks use the host's page cache");
+        import_add_remark(im, REMARK_DIFFERS, d->name,
+                          "set cache='none' on the VM's disks, then disallow use of the host's page cache: "
+                          "clusterctl vm set VM host_cache=refuse",
+                          "the VM cannot live migrate, because its disks use the host's page cache");
     }
     put_timeouts(g->resource, settings);
     put_restarts(im, meta, settings);
     if (exclusive != NULL) {
-        import_say(im, REMARK_DIFFERS, d->name,
-                   "if an image names its backing file by an absolute path, correct it: qemu-img rebase -u "
-                   "-b FILE -F FORMAT IMAGE",
-                   "the VM's disk paths now begin with " VOLUME_DIR
-                   "/%s; the VM moves only together with that "
-                   "volume, and cannot migrate live",
-                   exclusive);
+        import_add_remark(
+            im, REMARK_DIFFERS, d->name,
+            "if an image names its backing file by an absolute path, correct it: qemu-img rebase -u "
+            "-b FILE -F FORMAT IMAGE",
+            "the VM's disk paths now begin with " VOLUME_DIR "/%s; the VM moves only together with that "
+            "volume, and cannot migrate live",
+            exclusive);
     } else if (!d->host_cache) {
         put_migration(im, d->name, meta, settings);
     }
-    say_parameters(im, d->name, out_get(g->resource, "parameters"));
+    remark_on_parameters(im, d->name, out_get(g->resource, "parameters"));
     if (d->uuid[0] == '\0') {
-        import_say(im, REMARK_TO_DO, d->name,
-                   "add a <uuid> to the VM's domain XML in the imported configuration; to get the UUID, run "
-                   "on the VM's host: virsh domuuid VM",
-                   "the domain XML has no <uuid>, which the cluster needs to recognize a VM that is already "
-                   "running");
+        import_add_remark(
+            im, REMARK_TO_DO, d->name,
+            "add a <uuid> to the VM's domain XML in the imported configuration; to get the UUID, run "
+            "on the VM's host: virsh domuuid VM",
+            "the domain XML has no <uuid>, which the cluster needs to recognize a VM that is already "
+            "running");
     }
     put_json(out_get(im->model, "vms"), d->name, o);
     put_text(im->vm_of, g->id, d->name);
@@ -373,7 +380,7 @@ static const char *used_disk(const struct domain_vm *d, struct json_object *owne
 
 /* Checks a VM and adds it to the configuration. `owners` maps the UUIDs and writable disks seen so far to
  * their VMs. */
-static void add(struct import *im, const struct guest *g, struct json_object *owners)
+static void import_one_vm(struct import *im, const struct guest *g, struct json_object *owners)
 {
     struct domain_vm *d = calloc(1, sizeof *d);
     struct admission in = {.volume_dir = VOLUME_DIR, .draft = true};
@@ -383,27 +390,28 @@ static void add(struct import *im, const struct guest *g, struct json_object *ow
     if (d == NULL) {
         abort();
     }
-    in.volume = volumes(im, &in.volumes);
-    if (!admit(d, g, &in, &all)) {
+    in.volume = list_model_volumes(im, &in.volumes);
+    if (!check_domain(d, g, &in, &all)) {
         in.host_cache = true;
-        if (!admit(d, g, &in, &cached)) {
-            refuse(im, g, cached.n < all.n ? &cached : &all);
+        if (!check_domain(d, g, &in, &cached)) {
+            remark_on_errors(im, g, cached.n < all.n ? &cached : &all);
             goto out;
         }
     }
     other = get_text(owners, d->uuid);
     disk = used_disk(d, owners);
     if (out_get(out_get(im->model, "vms"), d->name) != NULL) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "give each VM a unique name",
-                   "another resource already defines a VM named '%s'", d->name);
+        import_add_remark(im, REMARK_LEFT_OUT, g->id, "give each VM a unique name",
+                          "another resource already defines a VM named '%s'", d->name);
     } else if (d->uuid[0] != '\0' && other != NULL) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "give one of the two VMs a different <uuid>",
-                   "the VM has the same UUID as VM '%s'", other);
+        import_add_remark(im, REMARK_LEFT_OUT, g->id, "give one of the two VMs a different <uuid>",
+                          "the VM has the same UUID as VM '%s'", other);
     } else if (disk != NULL) {
-        import_say(im, REMARK_LEFT_OUT, g->id, "give each VM its own disk",
-                   "the VM writes to disk '%s', which VM '%s' also uses", disk, get_text(owners, disk));
+        import_add_remark(im, REMARK_LEFT_OUT, g->id, "give each VM its own disk",
+                          "the VM writes to disk '%s', which VM '%s' also uses", disk,
+                          get_text(owners, disk));
     } else {
-        take(im, g, d);
+        put_vm(im, g, d);
         put_text(owners, d->uuid, d->name);
         for (unsigned i = 0; i < d->disks; i++) {
             put_text(owners, d->disk[i].path, d->disk[i].writable ? d->name : NULL);
@@ -425,7 +433,7 @@ static int by_number(const void *a, const void *b)
 }
 
 /* Fills `rank` with the distinct priorities in ascending order, and returns their number. */
-static unsigned ranks(const struct guest *all, unsigned n, int64_t *rank)
+static unsigned distinct_priorities(const struct guest *all, unsigned n, int64_t *rank)
 {
     unsigned kept = 0;
 
@@ -445,7 +453,7 @@ static unsigned ranks(const struct guest *all, unsigned n, int64_t *rank)
 static void put_priorities(struct import *im, const struct guest *all, unsigned n)
 {
     int64_t *rank = calloc((size_t)n + 1, sizeof *rank);
-    unsigned steps = rank != NULL ? ranks(all, n, rank) : 0;
+    unsigned steps = rank != NULL ? distinct_priorities(all, n, rank) : 0;
 
     for (unsigned i = 0; i < n && steps > 1; i++) {
         const char *vm = get_text(im->vm_of, all[i].id), *word;
@@ -462,9 +470,10 @@ static void put_priorities(struct import *im, const struct guest *all, unsigned 
             put_text(out_get(im->model, "options"), "quick_priority", "none");
         }
         if (word == NULL && steps > 3) {
-            import_say(im, REMARK_DIFFERS, vm, NULL,
-                       "clusterd has only the priorities high, medium and low; all Pacemaker priorities "
-                       "between the highest and the lowest become medium");
+            import_add_remark(
+                im, REMARK_DIFFERS, vm, NULL,
+                "clusterd has only the priorities high, medium and low; all Pacemaker priorities "
+                "between the highest and the lowest become medium");
         }
     }
     free(rank);
@@ -485,7 +494,7 @@ static void put_secret(const struct domain_disk *k, struct json_object *disk)
     }
 }
 
-static void note_disks(const struct guest *g, struct json_object *disks)
+static void collect_disks(const struct guest *g, struct json_object *disks)
 {
     struct domain d;
     struct err err = ERR_INIT;
@@ -524,17 +533,17 @@ void import_vms(struct import *im)
         if (import_is_vm(r)) {
             all[n] = (struct guest){.id = get_text(r, "id"), .resource = r};
             put_json(im->vm_of, all[n].id, NULL);
-            load(im, &all[n]);
-            note_disks(&all[n], disks);
+            load_domain_xml(im, &all[n]);
+            collect_disks(&all[n], disks);
             n++;
         } else {
-            refuse_other(im, r);
+            remark_on_other_guest(im, r);
         }
     }
     import_volumes(im, disks);
     for (unsigned i = 0; i < n; i++) {
         if (all[i].xml != NULL && !out_bool(im->refused, all[i].id)) {
-            add(im, &all[i], owners);
+            import_one_vm(im, &all[i], owners);
         }
         free(all[i].xml);
     }

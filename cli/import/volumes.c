@@ -40,13 +40,13 @@ bool import_source_valid(const char *path)
 {
     char text[260];
 
-    return path[0] == '/' && import_plain(path) && snprintf(text, sizeof text, "%s/", path) <= 256 &&
+    return path[0] == '/' && import_text_is_valid(path) && snprintf(text, sizeof text, "%s/", path) <= 256 &&
            strstr(text, "//") == NULL && strstr(text, "/./") == NULL && strstr(text, "/../") == NULL;
 }
 
-static void leave_out(struct import *im, const char *vm, const char *remedy, const char *why)
+static void leave_out_vm(struct import *im, const char *vm, const char *remedy, const char *why)
 {
-    import_say(im, REMARK_LEFT_OUT, vm, remedy[0] != '\0' ? remedy : NULL, "%s", why);
+    import_add_remark(im, REMARK_LEFT_OUT, vm, remedy[0] != '\0' ? remedy : NULL, "%s", why);
     put_bool(im->refused, vm, true);
 }
 
@@ -74,7 +74,7 @@ static struct json_object *put_volume(struct import *im, const char *type, const
     if (find_volume(im, source) != NULL) {
         return NULL;
     }
-    import_name(base != NULL ? base + 1 : label, volumes, name);
+    import_unique_name(base != NULL ? base + 1 : label, volumes, name);
     o = json_object_new_object();
     put_text(o, "type", type);
     put_text(o, "source", source);
@@ -84,7 +84,7 @@ static struct json_object *put_volume(struct import *im, const char *type, const
 
 /* Marks a resource as storage that clusterd takes over. `config apply` checks that Pacemaker has released
  * it. */
-static void take_over(struct import *im, struct json_object *r)
+static void mark_storage_taken_over(struct import *im, struct json_object *r)
 {
     put_json(im->vm_of, out_text(r, "id"), NULL);
     put_bool(im->storage, out_text(r, "id"), true);
@@ -93,13 +93,13 @@ static void take_over(struct import *im, struct json_object *r)
 /* ---- network disks ---- */
 
 /* Adds the volume for a network disk. A disk that gets no volume is reported when its VM is checked. */
-static void place_network(struct import *im, struct json_object *disk)
+static void import_network_disk(struct import *im, struct json_object *disk)
 {
     char text[NET_DISK_SIZE], source[NET_DISK_SIZE];
     struct json_object *o;
 
-    if (!net_disk_source(out_text(disk, "path"), text) || net_source(text, source) != NULL ||
-        !import_plain(source) || strlen(source) > 240) {
+    if (!net_disk_source(out_text(disk, "path"), text) || net_source_normalize(text, source) != NULL ||
+        !import_text_is_valid(source) || strlen(source) > 240) {
         return;
     }
     o = put_volume(im, "network", source, strchr(source, ':') + 1);
@@ -107,25 +107,26 @@ static void place_network(struct import *im, struct json_object *disk)
         put_text(o, "secret", get_text(disk, "secret"));
     }
     if (strncmp(source, "rbd:", 4) == 0) {
-        import_say(im, REMARK_TO_DO, source, "prepare each host as described in docs/ceph.md",
-                   "every host needs ceph.conf, the Ceph keyring and the libvirt secret for this pool");
+        import_add_remark(
+            im, REMARK_TO_DO, source, "prepare each host as described in docs/ceph.md",
+            "every host needs ceph.conf, the Ceph keyring and the libvirt secret for this pool");
     }
 }
 
 /* ---- block devices ---- */
 
-static void say_lvm(struct import *im, struct json_object *lvm)
+static void remark_on_lvm(struct import *im, struct json_object *lvm)
 {
     struct json_object *p = out_get(lvm, "parameters");
     const char *group = stack_group(lvm);
     char remedy[600];
 
-    if (import_is(p, "vg_access_mode", "lvmlockd") || import_is(p, "vg_access_mode", "clvmd") ||
+    if (import_member_is(p, "vg_access_mode", "lvmlockd") || import_member_is(p, "vg_access_mode", "clvmd") ||
         get_text(lvm, "clone") != NULL) {
         (void)snprintf(remedy, sizeof remedy,
                        "if the group uses lvmlockd, shut its VMs down before corosync stops, and start dlm, "
                        "lvmlockd and lvmlocks at boot on each host");
-    } else if (import_is(p, "vg_access_mode", "system_id")) {
+    } else if (import_member_is(p, "vg_access_mode", "system_id")) {
         (void)snprintf(remedy, sizeof remedy,
                        "after Pacemaker has stopped, run on the host that owns the group: vgchange "
                        "--setautoactivation n %.128s && vgchange --systemid '' %.128s",
@@ -136,13 +137,14 @@ static void say_lvm(struct import *im, struct json_object *lvm)
                        "the group in volume_list in /etc/lvm/lvm.conf on each host",
                        group);
     }
-    import_say(im, REMARK_TO_DO, out_text(lvm, "id"), remedy,
-               "clusterd activates each logical volume of group '%s' on its VM's host, so every host needs "
-               "access to the group",
-               group);
+    import_add_remark(
+        im, REMARK_TO_DO, out_text(lvm, "id"), remedy,
+        "clusterd activates each logical volume of group '%s' on its VM's host, so every host needs "
+        "access to the group",
+        group);
 }
 
-static void say_drbd(struct import *im, const char *path)
+static void remark_on_drbd(struct import *im, const char *path)
 {
     struct json_object *all = out_get(im->facts, "resources");
     char name[128];
@@ -152,15 +154,17 @@ static void say_drbd(struct import *im, const char *path)
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *r = json_object_array_get_idx(all, i);
 
-        if (import_is(r, "type", "drbd") && import_is(out_get(r, "parameters"), "drbd_resource", name)) {
-            take_over(im, r);
+        if (import_member_is(r, "type", "drbd") &&
+            import_member_is(out_get(r, "parameters"), "drbd_resource", name)) {
+            mark_storage_taken_over(im, r);
         }
     }
-    import_say(im, REMARK_TO_DO, name,
-               "after Pacemaker has stopped, replace its handlers (crm-fence-peer) with the DRBD settings in "
-               "docs/storage.md; then run on each host: drbdadm adjust all && systemctl enable drbd",
-               "clusterd promotes this DRBD resource, but the resource must start at boot and use clusterd's "
-               "fence-peer handler; otherwise a VM could start from outdated data");
+    import_add_remark(
+        im, REMARK_TO_DO, name,
+        "after Pacemaker has stopped, replace its handlers (crm-fence-peer) with the DRBD settings in "
+        "docs/storage.md; then run on each host: drbdadm adjust all && systemctl enable drbd",
+        "clusterd promotes this DRBD resource, but the resource must start at boot and use clusterd's "
+        "fence-peer handler; otherwise a VM could start from outdated data");
 }
 
 /* Returns the length of the path's directory prefix that becomes the volume. Returns 0 and sets *remedy if
@@ -211,7 +215,7 @@ static int check_drbd_unshared(const char *path, const char *vm, struct json_obj
     return 0;
 }
 
-static void place_device(struct import *im, const char *path, const char *vm, struct json_object *disks)
+static void import_block_disk(struct import *im, const char *path, const char *vm, struct json_object *disks)
 {
     struct json_object *lvm = stack_lvm(im, path);
     struct err err = ERR_INIT;
@@ -225,21 +229,21 @@ static void place_device(struct import *im, const char *path, const char *vm, st
     }
     if (len == 0 || stack_check_device(im, path, vm, &err) != 0 ||
         check_drbd_unshared(path, vm, disks, &err) != 0) {
-        leave_out(im, vm, err.hint, err.msg);
+        leave_out_vm(im, vm, err.hint, err.msg);
         return;
     }
     (void)snprintf(source, sizeof source, "%.*s", (int)len, path);
     if (strcmp(source, "/dev/drbd/by-res") == 0) {
         (void)put_volume(im, "device", source, "drbd");
-        say_drbd(im, path);
+        remark_on_drbd(im, path);
         return;
     }
     (void)put_volume(im, "device", source, source);
     if (lvm != NULL) {
-        take_over(im, lvm);
-        say_lvm(im, lvm);
+        mark_storage_taken_over(im, lvm);
+        remark_on_lvm(im, lvm);
     } else {
-        import_say(
+        import_add_remark(
             im, REMARK_TO_DO, source, "see \"Block devices\" in docs/storage.md",
             "these block devices hold VM disks, so every host must reach the same devices at the same paths");
     }
@@ -284,16 +288,17 @@ static bool is_shared_type(struct json_object *mount)
     struct json_object *p = out_get(mount, "parameters");
     const char *options = out_text(p, "options"), *given = out_text(p, "device");
     bool is_path = given[0] == '/' && given[1] != '/' && strstr(options, "bind") == NULL;
-    bool is_image = strstr(options, "loop") != NULL ||
-                    (is_path && (get_text(p, "fstype") == NULL || import_is_any(p, "fstype", guessed)));
+    bool is_image =
+        strstr(options, "loop") != NULL ||
+        (is_path && (get_text(p, "fstype") == NULL || import_member_is_any(p, "fstype", guessed)));
     char device[STACK_PATH_SIZE];
 
-    if (import_is_any(p, "fstype", local) || strstr(options, "lock_nolock") != NULL) {
+    if (import_member_is_any(p, "fstype", local) || strstr(options, "lock_nolock") != NULL) {
         return false;
     }
     /* Without force_clones, the agent refuses to clone a single-node file system. */
-    return import_is_any(p, "fstype", clustered) || (!stack_device(mount, device) && !is_image) ||
-           (get_text(mount, "clone") != NULL && !import_true(p, "force_clones", false));
+    return import_member_is_any(p, "fstype", clustered) || (!stack_device(mount, device) && !is_image) ||
+           (get_text(mount, "clone") != NULL && !import_boolean(p, "force_clones", false));
 }
 
 /* Like is_shared_type(), but follows bind mounts, which are shared only if the underlying file system is. */
@@ -314,8 +319,8 @@ static bool is_shared(struct import *im, struct json_object *mount)
     return false;
 }
 
-static void place_exclusive(struct import *im, struct json_object *mount, const char *directory,
-                            struct json_object *disks, const char *vm)
+static void import_exclusive_mount(struct import *im, struct json_object *mount, const char *directory,
+                                   struct json_object *disks, const char *vm)
 {
     AUTO_JSON struct json_object *chain = json_object_new_array(), *words = json_object_new_array();
     struct json_object *o;
@@ -325,7 +330,7 @@ static void place_exclusive(struct import *im, struct json_object *mount, const 
     if (stack_exclusive(im, mount, disks, chain, words, &err) != 0) {
         err_wrap(&err, "the VM's disk is on the single-node file system '%s', which cannot become a volume",
                  directory);
-        leave_out(im, vm, err.hint, err.msg);
+        leave_out_vm(im, vm, err.hint, err.msg);
         return;
     }
     (void)stack_device(mount, device);
@@ -336,9 +341,9 @@ static void place_exclusive(struct import *im, struct json_object *mount, const 
     put_json(o, "agents", json_object_get(words));
     put_text(im->mounted_at, find_volume(im, device), directory);
     for (size_t i = 0; i < out_length(chain); i++) {
-        take_over(im, json_object_array_get_idx(chain, i));
+        mark_storage_taken_over(im, json_object_array_get_idx(chain, i));
     }
-    import_say(
+    import_add_remark(
         im, REMARK_TO_DO, out_text(mount, "id"),
         "before you enable maintenance mode, stop this resource and its VMs in Pacemaker; never add the "
         "file system to /etc/fstab",
@@ -377,7 +382,7 @@ static void put_directory(struct import *im, const char *directory)
 }
 
 /* Adds a remark that each host must now mount this file system at boot, because Pacemaker no longer does. */
-static void say_mount(struct import *im, struct json_object *r)
+static void remark_on_mount(struct import *im, struct json_object *r)
 {
     struct json_object *p = out_get(r, "parameters");
     const char *options = get_text(p, "options"), *type = get_text(p, "fstype");
@@ -393,34 +398,36 @@ static void say_mount(struct import *im, struct json_object *r)
                        ? "; the file system's lock manager (DLM) must also start at boot, and VMs must be "
                          "stopped while corosync restarts"
                        : "");
-    import_say(im, REMARK_TO_DO, get_text(r, "id"), remedy,
-               "Pacemaker mounts '%s', which holds VM disks; clusterd will not mount it, so each host must "
-               "mount it at boot",
-               out_text(p, "directory"));
+    import_add_remark(
+        im, REMARK_TO_DO, get_text(r, "id"), remedy,
+        "Pacemaker mounts '%s', which holds VM disks; clusterd will not mount it, so each host must "
+        "mount it at boot",
+        out_text(p, "directory"));
     if (stack_on_drbd(im, r)) {
-        import_say(im, REMARK_TO_DO, get_text(r, "id"),
-                   "promote DRBD at boot on both hosts, and replace its handlers (crm-fence-peer) with the "
-                   "DRBD settings in docs/storage.md; or give each VM its own DRBD resource",
-                   "'%s' is on dual-primary DRBD, which clusterd does not promote; without a working "
-                   "fence-peer handler, the two copies could diverge",
-                   out_text(p, "directory"));
+        import_add_remark(
+            im, REMARK_TO_DO, get_text(r, "id"),
+            "promote DRBD at boot on both hosts, and replace its handlers (crm-fence-peer) with the "
+            "DRBD settings in docs/storage.md; or give each VM its own DRBD resource",
+            "'%s' is on dual-primary DRBD, which clusterd does not promote; without a working "
+            "fence-peer handler, the two copies could diverge",
+            out_text(p, "directory"));
     }
 }
 
-static void place_mounted(struct import *im, struct json_object *mount, const char *directory,
-                          struct json_object *disks, const char *vm)
+static void import_mount(struct import *im, struct json_object *mount, const char *directory,
+                         struct json_object *disks, const char *vm)
 {
     put_json(im->vm_of, get_text(mount, "id"), NULL);
     if (is_shared(im, mount)) {
-        say_mount(im, mount);
+        remark_on_mount(im, mount);
         put_directory(im, directory);
     } else {
-        place_exclusive(im, mount, directory, disks, vm);
+        import_exclusive_mount(im, mount, directory, disks, vm);
     }
 }
 
-static void place_file(struct import *im, const char *given, const char *id, struct json_object *disks,
-                       struct json_object *folders)
+static void import_file_disk(struct import *im, const char *given, const char *id, struct json_object *disks,
+                             struct json_object *folders)
 {
     struct json_object *mount, *rival = NULL;
     char folder[PATH_MAX], path[PATH_MAX];
@@ -430,7 +437,7 @@ static void place_file(struct import *im, const char *given, const char *id, str
     if (is_below(path, VOLUME_DIR)) {
         (void)snprintf(folder, sizeof folder, "%s", path + strlen(VOLUME_DIR) + 1);
         folder[strcspn(folder, "/")] = '\0';
-        import_say(
+        import_add_remark(
             im, REMARK_LEFT_OUT, id,
             "add the volume to the imported configuration, and set its source to the directory where the "
             "storage is mounted",
@@ -440,13 +447,14 @@ static void place_file(struct import *im, const char *given, const char *id, str
     }
     mount = find_mount(im, path, folder, &rival);
     if (rival != NULL && !(is_shared(im, mount) && is_shared(im, rival))) {
-        leave_out(im, id, "give each file system its own directory, then repeat the import",
-                  "several Filesystem resources mount the directory of the VM's disk, so the disk's storage "
-                  "is unknown");
+        leave_out_vm(
+            im, id, "give each file system its own directory, then repeat the import",
+            "several Filesystem resources mount the directory of the VM's disk, so the disk's storage "
+            "is unknown");
         return;
     }
     if (mount != NULL) {
-        place_mounted(im, mount, folder, disks, id);
+        import_mount(im, mount, folder, disks, id);
         return;
     }
     if (im->root[0] != '\0' || !mount_point(path, folder)) {
@@ -459,7 +467,7 @@ static void place_file(struct import *im, const char *given, const char *id, str
 }
 
 /* Whether a parent directory is in `folders`. Both directories then belong to one volume. */
-static bool has_upper(struct json_object *folders, const char *folder)
+static bool has_parent_in(struct json_object *folders, const char *folder)
 {
     JSON_EACH(folders, it)
     {
@@ -480,12 +488,12 @@ void import_volumes(struct import *im, struct json_object *disks)
             struct json_object *disk = json_object_array_get_idx(disks, i);
             const char *path = out_text(disk, "path"), *vm = out_text(disk, "vm");
 
-            if (files && !disk_is_bare(path)) {
-                place_file(im, path, vm, disks, folders);
+            if (files && !disk_is_device_or_network(path)) {
+                import_file_disk(im, path, vm, disks, folders);
             } else if (!files && path[0] != '/') {
-                place_network(im, disk);
-            } else if (!files && disk_is_bare(path)) {
-                place_device(im, path, vm, disks);
+                import_network_disk(im, disk);
+            } else if (!files && disk_is_device_or_network(path)) {
+                import_block_disk(im, path, vm, disks);
             }
         }
     }
@@ -493,12 +501,13 @@ void import_volumes(struct import *im, struct json_object *disks)
     {
         const char *folder = json_object_iter_peek_name(&it);
 
-        if (!has_upper(folders, folder)) {
-            import_say(im, REMARK_TO_DO, folder,
-                       "mount the directory on all hosts, but never mount a single-node file system (ext4, "
-                       "XFS) twice; see docs/storage.md",
-                       "this directory holds VM disks, so every host must mount the same shared storage at "
-                       "this path");
+        if (!has_parent_in(folders, folder)) {
+            import_add_remark(
+                im, REMARK_TO_DO, folder,
+                "mount the directory on all hosts, but never mount a single-node file system (ext4, "
+                "XFS) twice; see docs/storage.md",
+                "this directory holds VM disks, so every host must mount the same shared storage at "
+                "this path");
             put_directory(im, folder);
         }
     }

@@ -25,7 +25,7 @@ static struct json_object *error_document(const struct err *err, const char *msg
     return document;
 }
 
-static int fail(struct cli *c, const struct err *err, const char *msg)
+static int report_error(struct cli *c, const struct err *err, const char *msg)
 {
     if (c->json || c->xml) {
         AUTO_JSON struct json_object *document = error_document(err, msg);
@@ -68,11 +68,11 @@ int cli_fail(struct cli *c, const struct err *err, const char *what, ...)
         va_end(ap);
     }
     cli_reason(msg, sizeof msg, err->msg);
-    return fail(c, err, msg);
+    return report_error(c, err, msg);
 }
 
 /* Returns the JSON string "WHAT: WHY", without a length limit. */
-static struct json_object *join(const char *what, const char *why)
+static struct json_object *join_message(const char *what, const char *why)
 {
     struct json_object *joined;
     char *text;
@@ -97,7 +97,7 @@ int cli_fail_all(struct cli *c, const struct err *err, struct json_object *cause
     }
     if (!c->json && !c->xml) {
         (void)snprintf(msg, sizeof msg, "%s, for %zu reasons:", what, out_length(causes));
-        (void)fail(c, &none, msg);
+        (void)report_error(c, &none, msg);
         for (size_t i = 0; i < out_length(causes); i++) {
             struct json_object *e = json_object_array_get_idx(causes, i);
 
@@ -111,7 +111,7 @@ int cli_fail_all(struct cli *c, const struct err *err, struct json_object *cause
     document = error_document(&none, "");
     error = out_get(document, "error");
     text = json_errors_text(causes);
-    put_json(error, "message", join(what, json_object_get_string(text)));
+    put_json(error, "message", join_message(what, json_object_get_string(text)));
     put_json(error, "causes", json_object_get(causes));
     (void)output_document(c, document, NULL);
     json_object_put(text);
@@ -141,7 +141,7 @@ int cli_refuse(struct cli *c, int rc, const char *hint, const char *fmt, ...)
     (void)vsnprintf(err.msg, sizeof err.msg, fmt, ap);
     va_end(ap);
     err_hint(&err, "%s", hint ? hint : "");
-    return fail(c, &err, err.msg);
+    return report_error(c, &err, err.msg);
 }
 
 struct cli_text cli_format(const char *fmt, ...)
@@ -171,12 +171,12 @@ void cli_note(const struct cli *c, const char *fmt, ...)
 
 /* Fails because there is no terminal to prompt on. JSON and XML include the question, so that the calling
  * program can ask it. */
-static int unasked(struct cli *c, const struct err *err, const char *msg, const char *question)
+static int fail_without_terminal(struct cli *c, const struct err *err, const char *msg, const char *question)
 {
     struct json_object *document;
 
     if (!c->json && !c->xml) {
-        return fail(c, err, msg);
+        return report_error(c, err, msg);
     }
     document = error_document(err, msg);
     put_text(out_get(document, "error"), "question", question);
@@ -203,7 +203,7 @@ int cli_confirm(struct cli *c, const char *fmt, ...)
     }
     va_end(ap);
     if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
-        rc = unasked(c, &err, msg, question);
+        rc = fail_without_terminal(c, &err, msg, question);
     } else {
         (void)fprintf(stderr, "%s Continue? [y/N] ", out_clean(question));
         if (fgets(answer, sizeof answer, stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y')) {

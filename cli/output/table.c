@@ -41,7 +41,7 @@ void table_cell(struct table *t, const char *fmt, ...)
 }
 
 /* Returns the display width of a text, counting one column per UTF-8 character. */
-static unsigned width(const char *text)
+static unsigned display_width(const char *text)
 {
     unsigned n = 0;
 
@@ -66,7 +66,7 @@ static void print_row(const struct table *t, unsigned row, const unsigned *wide,
 
         printf("%s%s%s", shade ? colour(shade) : "", cell[i], shade ? colour(COLOUR_NONE) : "");
         if (i + 1 < last) {
-            printf("%*s", (int)(wide[i] - width(cell[i]) + 2), "");
+            printf("%*s", (int)(wide[i] - display_width(cell[i]) + 2), "");
         }
     }
     printf("%s\n", row == 0 ? colour(COLOUR_NONE) : "");
@@ -80,7 +80,7 @@ void table_print(struct table *t, unsigned indent)
         abort();
     }
     for (unsigned i = 0; i < t->cells; i++) {
-        unsigned w = width(t->cell[i]);
+        unsigned w = display_width(t->cell[i]);
 
         if (w > wide[i % t->columns]) {
             wide[i % t->columns] = w;

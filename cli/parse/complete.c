@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void candidate(const char *word, const char *prefix, const char *dashes)
+static void print_candidate(const char *word, const char *prefix, const char *dashes)
 {
     char full[128];
 
@@ -30,10 +30,10 @@ static void complete_type(struct cli *c, enum arg_type type, const char *prefix)
                                                            : NULL;
 
     for (unsigned i = 0; i < n; i++) {
-        candidate(rows[i].key, prefix, "");
+        print_candidate(rows[i].key, prefix, "");
     }
     for (size_t i = 0; i < out_length(names); i++) {
-        candidate(text_at(names, i), prefix, "");
+        print_candidate(text_at(names, i), prefix, "");
     }
 }
 
@@ -44,7 +44,7 @@ static void complete_choices(const char *choices, const char *prefix)
     for (const char *p = choices; p != NULL; p = strchr(p, '|')) {
         p += *p == '|';
         (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(p, "|"), p);
-        candidate(word, prefix, "");
+        print_candidate(word, prefix, "");
     }
 }
 
@@ -53,7 +53,7 @@ static void complete_options(const struct command *command, const char *prefix)
     EACH_ARG(command, a)
     {
         if (a->option != NULL) {
-            candidate(a->option, prefix, "--");
+            print_candidate(a->option, prefix, "--");
         }
     }
 }
@@ -101,13 +101,13 @@ int complete_line(struct cli *c, char **word, unsigned n)
         unsigned words = g->name ? 2 : 1;
 
         if (n == 1 && g->name != NULL) {
-            candidate(g->name, word[0], "");
+            print_candidate(g->name, word[0], "");
         } else if (n > 1 && g->name != NULL && strcmp(g->name, word[0]) != 0) {
             continue;
         }
         for (const struct command *m = g->commands; m->name != NULL; m++) {
             if (n == words) {
-                candidate(find_word_of(g, m), word[n - 1], "");
+                print_candidate(find_word_of(g, m), word[n - 1], "");
             } else if (n > words && strcmp(find_word_of(g, m), word[words - 1]) == 0) {
                 complete_command(c, m, word + words, n - words);
             }

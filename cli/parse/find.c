@@ -48,7 +48,7 @@ static const char *synonym_in(const char *group, const char *word)
 
 /* Suggests a replacement for an unknown word, or "" if nothing is similar. `typed` is the group and the
  * word together. */
-static struct cli_text meant(const char *group, const char *word, const char *typed)
+static struct cli_text suggest_command(const char *group, const char *word, const char *typed)
 {
     static const char *const implied[] = {"vm", "node"}; /* virsh and qm have no groups */
     const char *known[WORDS_MAX], *near = synonym_in(group, word);
@@ -70,7 +70,8 @@ static struct cli_text meant(const char *group, const char *word, const char *ty
 static int unknown_word(struct cli *c, const char *group, const char *word)
 {
     struct cli_text prefix = cli_format("%s%s", group != NULL ? group : "", group != NULL ? " " : "");
-    struct cli_text typed = cli_format("%s%s", prefix.text, word), near = meant(group, word, typed.text);
+    struct cli_text typed = cli_format("%s%s", prefix.text, word),
+                    near = suggest_command(group, word, typed.text);
     struct cli_text hint = near.text[0] != '\0'
                                ? cli_format("did you mean '%s'?", near.text)
                                : cli_format("list the commands: clusterctl %s--help", prefix.text);

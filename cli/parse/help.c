@@ -25,8 +25,8 @@ static const char *const exit_codes[] = {
 };
 
 /* Asserts that the text fits. All texts come from the tables, and tests/cli/man prints them all. */
-static void append(char *out, size_t size, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
-static void append(char *out, size_t size, const char *fmt, ...)
+static void append_format(char *out, size_t size, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+static void append_format(char *out, size_t size, const char *fmt, ...)
 {
     size_t len = strlen(out);
     va_list ap;
@@ -44,7 +44,7 @@ void help_words(const struct command *m, char *out, size_t size)
     EACH_ARG(m, a)
     {
         if (a->word != NULL && a->word[0] != '\0') {
-            append(out, size, "%s%s", out[0] != '\0' ? " " : "", a->word);
+            append_format(out, size, "%s%s", out[0] != '\0' ? " " : "", a->word);
         }
     }
 }
@@ -55,7 +55,7 @@ void help_usage(const struct command *m, char *out, size_t size)
 
     help_words(m, words, sizeof words);
     out[0] = '\0';
-    append(out, size, "clusterctl %s%s%s", m->name, words[0] != '\0' ? " " : "", words);
+    append_format(out, size, "clusterctl %s%s%s", m->name, words[0] != '\0' ? " " : "", words);
     EACH_ARG(m, a)
     {
         const char *value = a->choices && !a->many ? a->choices : a->value;
@@ -67,14 +67,14 @@ void help_usage(const struct command *m, char *out, size_t size)
         }
         (void)snprintf(shown, sizeof shown, "--%s", a->option);
         if (strstr(words, shown) == NULL) { /* unless the words already show it, as in "VM…|--all" */
-            append(out, size, " %s%s%s%s%s", needed ? "" : "[", shown, value ? " " : "", value ? value : "",
-                   needed ? "" : "]");
+            append_format(out, size, " %s%s%s%s%s", needed ? "" : "[", shown, value ? " " : "",
+                          value ? value : "", needed ? "" : "]");
         }
     }
 }
 
 /* Returns the number of characters in `len` bytes of UTF-8. */
-static size_t width(const char *text, size_t len)
+static size_t utf8_width(const char *text, size_t len)
 {
     size_t shown = 0;
 
@@ -86,10 +86,10 @@ static size_t width(const char *text, size_t len)
 
 /* Prints one word-wrapped paragraph, starting at `column`. Continued lines end with `mark`. Returns the
  * paragraph's end. */
-static const char *wrap(const char *text, size_t indent, size_t column, const char *mark)
+static const char *print_wrapped(const char *text, size_t indent, size_t column, const char *mark)
 {
     for (bool first = true; *text != '\0' && *text != '\n'; first = false) {
-        size_t word = strcspn(text, " \n"), shown = width(text, word);
+        size_t word = strcspn(text, " \n"), shown = utf8_width(text, word);
 
         if (!first && column + 1 + shown + strlen(mark) > COLUMNS) {
             printf("%s\n%*s", mark, (int)indent, "");
@@ -106,9 +106,9 @@ static const char *wrap(const char *text, size_t indent, size_t column, const ch
     return text;
 }
 
-static void entry(const char *what, const char *text, size_t indent)
+static void print_entry(const char *what, const char *text, size_t indent)
 {
-    size_t column = 2 + width(what, strlen(what));
+    size_t column = 2 + utf8_width(what, strlen(what));
 
     printf("  %s", what);
     if (column + 2 > indent) {
@@ -116,18 +116,18 @@ static void entry(const char *what, const char *text, size_t indent)
         column = 0;
     }
     printf("%*s", (int)(indent - column), "");
-    (void)wrap(text, indent, indent, "");
+    (void)print_wrapped(text, indent, indent, "");
 }
 
 static void option_entry(const struct command_arg *a, size_t indent)
 {
     char what[COMMAND_LINE_SIZE] = "";
 
-    append(what, sizeof what, "--%s", a->option);
+    append_format(what, sizeof what, "--%s", a->option);
     if (a->value != NULL) {
-        append(what, sizeof what, " %s", a->choices && !a->many ? a->choices : a->value);
+        append_format(what, sizeof what, " %s", a->choices && !a->many ? a->choices : a->value);
     }
-    entry(what, a->help, indent);
+    print_entry(what, a->help, indent);
 }
 
 const struct option_row *help_keys(const struct command *m, unsigned *n)
@@ -154,16 +154,16 @@ void help_key(const struct option_row *row, char *out, size_t size)
     char text[OPTION_TEXT_SIZE];
 
     out[0] = '\0';
-    append(out, size, "%s", row->help);
+    append_format(out, size, "%s", row->help);
     if (row->list || row->hours || row->address || row->check || row->volume) {
         return;
     }
     memcpy((char *)&at_default + row->offset, &row->dflt, sizeof row->dflt);
     option_text(row, &at_default, text, sizeof text);
     if (row->choices != NULL) {
-        append(out, size, " (%s; default: %s)", row->choices, text);
+        append_format(out, size, " (%s; default: %s)", row->choices, text);
     } else {
-        append(out, size, " (%u to %u; default: %s)", row->min, row->max, text);
+        append_format(out, size, " (%u to %u; default: %s)", row->min, row->max, text);
     }
 }
 
@@ -179,7 +179,7 @@ static void print_keys(const struct command *m)
     printf("\nkeys:\n");
     for (unsigned i = 0; i < n; i++) {
         help_key(&rows[i], text, sizeof text);
-        entry(rows[i].key, text, INDENT);
+        print_entry(rows[i].key, text, INDENT);
     }
 }
 
@@ -204,16 +204,16 @@ static void overview_entries(const struct command_group *g)
 
     if (g->name == NULL) {
         for (const struct command *m = g->commands; m->name != NULL; m++) {
-            entry(m->name, m->summary, OVERVIEW_INDENT);
+            print_entry(m->name, m->summary, OVERVIEW_INDENT);
         }
         return;
     }
-    append(label, sizeof label, "%s …", g->name);
-    append(text, sizeof text, "%s:", g->summary);
+    append_format(label, sizeof label, "%s …", g->name);
+    append_format(text, sizeof text, "%s:", g->summary);
     for (const struct command *m = g->commands; m->name != NULL; m++) {
-        append(text, sizeof text, "%s %s", m == g->commands ? "" : ",", find_word_of(g, m));
+        append_format(text, sizeof text, "%s %s", m == g->commands ? "" : ",", find_word_of(g, m));
     }
-    entry(label, text, OVERVIEW_INDENT);
+    print_entry(label, text, OVERVIEW_INDENT);
 }
 
 void help_main(void)
@@ -233,7 +233,7 @@ void help_main(void)
 static void print_commands(const struct command_group *g)
 {
     for (const struct command *m = g->commands; m->name != NULL; m++) {
-        entry(m->name, m->summary, INDENT);
+        print_entry(m->name, m->summary, INDENT);
     }
 }
 
@@ -251,7 +251,7 @@ static void print_details(const char *text)
         bool example = strncmp(text, "clusterctl ", strlen("clusterctl ")) == 0;
 
         printf("\n%s", example ? "  " : "");
-        text = example ? wrap(text, 6, 2, " \\") : wrap(text, 0, 0, "");
+        text = example ? print_wrapped(text, 6, 2, " \\") : print_wrapped(text, 0, 0, "");
         text += strspn(text, "\n");
     }
 }
@@ -273,7 +273,7 @@ void help_command(const struct command *m)
 
     help_usage(m, line, sizeof line);
     printf("usage: ");
-    (void)wrap(line, 7 + 4, 7, "");
+    (void)print_wrapped(line, 7 + 4, 7, "");
     printf("\n%c%s.\n", toupper((unsigned char)m->summary[0]), m->summary + 1);
     print_details(m->details);
     print_subcommands(m);

@@ -28,8 +28,8 @@ static const struct command_arg *find_option(const struct command *command, cons
     return NULL;
 }
 
-static int usage(struct cli *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static int usage(struct cli *c, const char *fmt, ...)
+static int usage_error(struct cli *c, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static int usage_error(struct cli *c, const char *fmt, ...)
 {
     char hint[COMMAND_LINE_SIZE + 7] = "clusterctl --help", msg[400];
     va_list ap;
@@ -86,8 +86,8 @@ static int set_global(struct cli *c, struct line *l, const char *name, const cha
         double s = has_unit ? (double)ms / 1000 : strtod(value, &end);
 
         if ((!has_unit && (*end != '\0' || end == value)) || !(s >= 0) || s > 1e6) {
-            return usage(c, "option --%s needs a number of seconds or a duration such as 5min, not '%s'",
-                         name, value);
+            return usage_error(
+                c, "option --%s needs a number of seconds or a duration such as 5min, not '%s'", name, value);
         }
         c->timeout_ms = (long)(s * 1000);
     }
@@ -117,7 +117,7 @@ static int unknown_option(struct cli *c, const char *dashes, const char *name)
         near = nearest(name, known, n);
     }
     if (near == NULL) {
-        return usage(c, "unknown option %s%s", dashes, name);
+        return usage_error(c, "unknown option %s%s", dashes, name);
     }
     return cli_refuse(c, RC_USAGE, cli_format("did you mean --%s?", near).text, "unknown option %s%s", dashes,
                       name);
@@ -177,7 +177,8 @@ static int read_value(struct cli *c, const struct command_arg *o, const char *va
         rc = set_value(c, o, word[*used], true);
     }
     if (rc == 0 && !value_normalize(o, *stored)) {
-        return usage(c, "invalid value '%s' for --%s; valid values: %s", *stored, o->option, o->choices);
+        return usage_error(c, "invalid value '%s' for --%s; valid values: %s", *stored, o->option,
+                           o->choices);
     }
     return rc;
 }
@@ -202,11 +203,11 @@ static int read_option(struct cli *c, struct line *l, char **word, unsigned n, u
     }
     *used = 1;
     if (o->value == NULL && value != NULL) {
-        return usage(c, "option --%s does not take a value", o->option);
+        return usage_error(c, "option --%s does not take a value", o->option);
     }
     if (o->value != NULL && value == NULL) {
         if (n < 2) {
-            return usage(c, "option --%s needs a value: %s", o->option, o->value);
+            return usage_error(c, "option --%s needs a value: %s", o->option, o->value);
         }
         value = word[1];
         *used = 2;
@@ -244,7 +245,7 @@ int line_begin(struct cli *c, struct line *l, char **word, unsigned n)
 
 /* Returns the option's value if it also counts as a positional argument (`among`), or NULL. `used` is the
  * number of words that the option consumed. */
-static char *among_words(const struct cli *c, char **word, unsigned used)
+static char *positional_option_value(const struct cli *c, char **word, unsigned used)
 {
     const char *name = word[0] + 2;
     const struct command_arg *o =
@@ -270,7 +271,7 @@ int line_rest(struct cli *c, struct line *l, unsigned from)
             char *value;
 
             rc = read_option(c, l, l->v + i, l->n - i, &used);
-            value = rc == 0 ? among_words(c, l->v + i, used) : NULL;
+            value = rc == 0 ? positional_option_value(c, l->v + i, used) : NULL;
             if (value != NULL) {
                 l->v[c->args++] = value;
             }
@@ -303,11 +304,11 @@ static int check_encoding(struct cli *c, const struct command_arg *a, const char
 static int check_word(struct cli *c, const struct command_arg *a, char *word)
 {
     if (a == NULL) {
-        return usage(c, "unexpected argument '%s' for '%s'", word, c->command->name);
+        return usage_error(c, "unexpected argument '%s' for '%s'", word, c->command->name);
     }
     if (!value_normalize(a, word)) {
-        return usage(c, "invalid argument '%s' for '%s'; valid values: %s", word, c->command->name,
-                     a->choices);
+        return usage_error(c, "invalid argument '%s' for '%s'; valid values: %s", word, c->command->name,
+                           a->choices);
     }
     return check_encoding(c, a, word);
 }
@@ -319,7 +320,7 @@ static int check_option(struct cli *c, const struct command_arg *a)
 
     if (c->value[i] == NULL) {
         return (a->needed & ON_LINE) != 0
-                   ? usage(c, "missing option: '%s' needs --%s", c->command->name, a->option)
+                   ? usage_error(c, "missing option: '%s' needs --%s", c->command->name, a->option)
                    : 0;
     }
     rc = check_encoding(c, a, c->value[i]);
@@ -331,13 +332,13 @@ int line_check(struct cli *c)
     int rc = 0;
 
     if (c->json && c->xml) {
-        return usage(c, "--json and --xml cannot be used together");
+        return usage_error(c, "--json and --xml cannot be used together");
     }
     if (c->args < words_needed(c->command)) {
         char words[COMMAND_LINE_SIZE];
 
         help_words(c->command, words, sizeof words);
-        return usage(c, "missing argument: '%s' needs %s", c->command->name, words);
+        return usage_error(c, "missing argument: '%s' needs %s", c->command->name, words);
     }
     for (unsigned i = 0; i < c->args && rc == 0; i++) {
         rc = check_word(c, command_word(c->command, i), c->arg[i]);

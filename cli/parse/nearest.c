@@ -7,7 +7,7 @@
 
 /* Returns the edit distance between two short words: insertions, deletions, substitutions and adjacent
  * swaps. */
-static unsigned distance(const char *a, const char *b)
+static unsigned edit_distance(const char *a, const char *b)
 {
     unsigned d[34][34];
     unsigned n = (unsigned)strlen(a), m = (unsigned)strlen(b);
@@ -49,7 +49,8 @@ const char *nearest(const char *word, const char *const *known, unsigned n)
     unsigned best = strlen(word) < 4 ? 2 : 3; /* a match needs fewer edits than this */
 
     for (unsigned i = 0; i < n; i++) {
-        unsigned d = strncasecmp(known[i], word, strlen(word)) == 0 && word[0] ? 1 : distance(word, known[i]);
+        unsigned d =
+            strncasecmp(known[i], word, strlen(word)) == 0 && word[0] ? 1 : edit_distance(word, known[i]);
 
         d = nearest_is_same(word, known[i]) ? 0 : d;
         if (d < best) {

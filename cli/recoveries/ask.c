@@ -23,7 +23,7 @@ struct rows {
 };
 
 /* The parameters of a search. */
-struct wish {
+struct search_request {
     int64_t since_ms;
     const char *node, *vm;
     size_t shown; /* stop after this many recoveries, unless since_ms is set */
@@ -31,8 +31,8 @@ struct wish {
     bool quiet; /* do not print errors */
 };
 
-static int get(struct cli *c, const struct wish *w, const char *command, struct json_object *args,
-               struct json_object **result)
+static int query_daemon(struct cli *c, const struct search_request *w, const char *command,
+                        struct json_object *args, struct json_object **result)
 {
     struct err err = ERR_INIT;
     int rc = client_call(c, command, args, result, &err);
@@ -40,7 +40,7 @@ static int get(struct cli *c, const struct wish *w, const char *command, struct 
     return rc == 0 || w->quiet ? rc : cli_fail(c, &err, "cannot read the events");
 }
 
-static int read_page(struct cli *c, const struct wish *w, struct rows *rows)
+static int read_page(struct cli *c, const struct search_request *w, struct rows *rows)
 {
     struct json_object *args = json_object_new_object(), *result = NULL;
     int rc;
@@ -49,7 +49,7 @@ static int read_page(struct cli *c, const struct wish *w, struct rows *rows)
     if (rows->before != 0) {
         put_int(args, "before_index", rows->before);
     }
-    rc = get(c, w, "events", args, &result);
+    rc = query_daemon(c, w, "events", args, &result);
     if (rc == 0) {
         rows->page[rows->pages++] = json_object_get(out_get(result, "events"));
         rows->before = out_int(result, "more");
@@ -71,14 +71,14 @@ static struct recoveries *read_rows(const struct rows *rows)
 
     for (unsigned p = rows->pages; p-- > 0;) {
         for (size_t i = 0; i < out_length(rows->page[p]); i++) {
-            recoveries_row(r, json_object_array_get_idx(rows->page[p], i));
+            recoveries_add_row(r, json_object_array_get_idx(rows->page[p], i));
         }
     }
     return r;
 }
 
 /* Records why a VM is waiting, taken from the "waits:" line of `explain vm`. */
-static void say_why(struct cli *c, struct recoveries *r, struct json_object *vm)
+static void record_wait_reason(struct cli *c, struct recoveries *r, struct json_object *vm)
 {
     AUTO_JSON struct json_object *result = NULL;
     struct err err = ERR_INIT;
@@ -91,12 +91,13 @@ static void say_why(struct cli *c, struct recoveries *r, struct json_object *vm)
             (void)snprintf(why, sizeof why, "%.*s", (int)strcspn(text + 8, "\n"), text + 8);
         }
     }
-    recoveries_waits(r, out_text(vm, "name"), out_text(vm, "owner"), why);
+    recoveries_add_waiting_vm(r, out_text(vm, "name"), out_text(vm, "owner"), why);
 }
 
 /* Adds the VMs that should be running but are down. The audit trail has no rows for that, so this uses the
  * current state. */
-static void add_waiting(struct cli *c, const struct wish *w, struct recoveries *r, struct json_object *vms)
+static void add_waiting(struct cli *c, const struct search_request *w, struct recoveries *r,
+                        struct json_object *vms)
 {
     unsigned n = 0;
 
@@ -110,30 +111,30 @@ static void add_waiting(struct cli *c, const struct wish *w, struct recoveries *
         if (strcmp(out_text(vm, "wanted"), "running") == 0 &&
             (strcmp(state, "stopped") == 0 || strcmp(state, "failed") == 0 ||
              strcmp(state, "unknown") == 0)) {
-            say_why(c, r, vm);
+            record_wait_reason(c, r, vm);
             n++;
         }
     }
 }
 
-static bool is_enough(const struct rows *rows, const struct wish *w)
+static bool has_enough_rows(const struct rows *rows, const struct search_request *w)
 {
     return rows->before == 0 || rows->pages >= w->pages ||
            (w->since_ms != 0 && oldest_ms(rows) < w->since_ms);
 }
 
-static struct json_object *search(struct cli *c, const struct wish *w, int *rc)
+static struct json_object *search_recoveries(struct cli *c, const struct search_request *w, int *rc)
 {
     struct rows rows = {.pages = 0};
     struct json_object *vms = NULL, *document = NULL;
     bool enough = false;
 
-    *rc = get(c, w, "vm list", NULL, &vms);
+    *rc = query_daemon(c, w, "vm list", NULL, &vms);
     while (*rc == 0 && !enough) {
         struct recoveries *r;
 
         *rc = read_page(c, w, &rows);
-        enough = *rc != 0 || is_enough(&rows, w);
+        enough = *rc != 0 || has_enough_rows(&rows, w);
         if (*rc != 0 || (!enough && (w->since_ms != 0 || (rows.pages & (rows.pages - 1)) != 0))) {
             continue; /* parsing all rows again for every page would be slow */
         }
@@ -159,15 +160,17 @@ static struct json_object *search(struct cli *c, const struct wish *w, int *rc)
     return document;
 }
 
-struct json_object *recoveries_ask(struct cli *c, int64_t since_ms, const char *node, const char *vm, int *rc)
+struct json_object *recoveries_fetch(struct cli *c, int64_t since_ms, const char *node, const char *vm,
+                                     int *rc)
 {
-    return search(c, &(struct wish){since_ms, node, vm, SHOWN, PAGES_MAX, false}, rc);
+    return search_recoveries(c, &(struct search_request){since_ms, node, vm, SHOWN, PAGES_MAX, false}, rc);
 }
 
 char *recoveries_last(struct cli *c, const char *node, const char *vm)
 {
     int rc;
-    struct json_object *document = search(c, &(struct wish){0, node, vm, 1, PAGES_LATELY, true}, &rc);
+    struct json_object *document =
+        search_recoveries(c, &(struct search_request){0, node, vm, 1, PAGES_LATELY, true}, &rc);
     char *line = recoveries_line(document, vm);
 
     json_object_put(document);

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#define WORTH_MS 1000 /* a shorter step gets no hint */
+#define HINT_MIN_MS 1000 /* a shorter step gets no hint */
 
 static const char *how_key(enum recovery_how how)
 {
@@ -51,14 +51,14 @@ enum part { DETECT, CONFIRM, PLACE, TURN, START, GUEST, PARTS };
 
 /* If detection took this long, the token timeout was not the cause. The node had a grace period
  * (restart_grace_ms), for example after a loss of quorum, or its clusterd hung. */
-#define GIVEN_MS 15000
+#define GRACE_PERIOD_MS 15000
 
 /* Returns a hint on how to shorten this step, or NULL if there is no obvious one. */
-static const char *remedy(const struct recovery *v, const struct recovered *last, enum part part)
+static const char *speed_up_hint(const struct recovery *v, const struct recovered *last, enum part part)
 {
     switch (part) {
     case DETECT:
-        return v->lost_ms - v->heard_ms >= GIVEN_MS
+        return v->lost_ms - v->heard_ms >= GRACE_PERIOD_MS
                    ? NULL
                    : "lower the token timeout in corosync.conf, if the network is reliable enough; check the "
                      "limits: clusterctl validate --timing";
@@ -87,7 +87,7 @@ static const char *remedy(const struct recovery *v, const struct recovered *last
 }
 
 /* Returns when the VM was usable again: when its guest agent responded, or else when it started running. */
-static int64_t useful_ms(const struct recovered *p)
+static int64_t usable_again_ms(const struct recovered *p)
 {
     return p->guest_ms != 0 ? p->guest_ms : p->up_ms;
 }
@@ -100,7 +100,7 @@ static void put_slowest(struct json_object *o, const struct recovery *v)
     struct json_object *slowest = NULL;
 
     for (unsigned i = 0; i < v->vms; i++) {
-        if (v->of[i].up_ms != 0 && (last == NULL || useful_ms(&v->of[i]) > useful_ms(last))) {
+        if (v->of[i].up_ms != 0 && (last == NULL || usable_again_ms(&v->of[i]) > usable_again_ms(last))) {
             last = &v->of[i];
         }
     }
@@ -111,7 +111,7 @@ static void put_slowest(struct json_object *o, const struct recovery *v)
                                     last->decided_ms,
                                     last->started_ms,
                                     last->up_ms,
-                                    useful_ms(last)};
+                                    usable_again_ms(last)};
         enum part at = CONFIRM;
 
         for (enum part i = DETECT; i < PARTS; i++) {
@@ -121,14 +121,15 @@ static void put_slowest(struct json_object *o, const struct recovery *v)
         put_text_or_null(slowest, "part", parts[at]);
         put_int(slowest, "ms", times[at + 1] - times[at]);
         put_text_or_null(slowest, "vm", at <= CONFIRM ? NULL : last->vm);
-        put_text_or_null(slowest, "hint", times[at + 1] - times[at] < WORTH_MS ? NULL : remedy(v, last, at));
+        put_text_or_null(slowest, "hint",
+                         times[at + 1] - times[at] < HINT_MIN_MS ? NULL : speed_up_hint(v, last, at));
     }
     put_json(o, "slowest", slowest);
 }
 
 /* ---- the document ---- */
 
-static struct json_object *part_json(const struct recovery *v, const struct recovered *p)
+static struct json_object *recovered_vm_json(const struct recovery *v, const struct recovered *p)
 {
     struct json_object *o = json_object_new_object();
 
@@ -181,12 +182,12 @@ static struct json_object *recovery_json(const struct recovery *v)
     put_slowest(o, v);
     put_json(o, "vms", vms);
     for (unsigned i = 0; i < v->vms; i++) {
-        append_json(vms, part_json(v, &v->of[i]));
+        append_json(vms, recovered_vm_json(v, &v->of[i]));
     }
     return o;
 }
 
-static bool concerns(const struct recovery *v, const char *node, const char *vm)
+static bool involves(const struct recovery *v, const char *node, const char *vm)
 {
     bool there = vm == NULL, ours = node == NULL || strcmp(v->node, node) == 0;
 
@@ -212,7 +213,7 @@ struct json_object *recoveries_document(const struct recoveries *r, int64_t sinc
 
     put_json(document, "recoveries", list);
     for (unsigned i = 0; (v = recoveries_at(r, i)) != NULL; i++) {
-        if (v->lost_ms >= since_ms && concerns(v, node, vm)) {
+        if (v->lost_ms >= since_ms && involves(v, node, vm)) {
             append_json(list, recovery_json(v));
         }
     }

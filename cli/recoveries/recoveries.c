@@ -108,14 +108,14 @@ static const char *text_of(struct json_object *e, const char *key)
     return value != NULL ? json_object_get_string(value) : "";
 }
 
-static void copy(char *out, size_t size, const char *text)
+static void copy_text(char *out, size_t size, const char *text)
 {
     (void)snprintf(out, size, "%s", text);
 }
 
 /* Returns the phrase's position in the text, or NULL. Sets *after, if given, to the text that follows the
  * phrase. */
-static const char *find(const char *text, enum phrase phrase, const char **after)
+static const char *find_phrase(const char *text, enum phrase phrase, const char **after)
 {
     for (unsigned i = 0; i < WORDINGS && phrases[phrase][i] != NULL; i++) {
         const char *at = strstr(text, phrases[phrase][i]);
@@ -130,12 +130,12 @@ static const char *find(const char *text, enum phrase phrase, const char **after
     return NULL;
 }
 
-static bool has(const char *text, enum phrase phrase)
+static bool has_phrase(const char *text, enum phrase phrase)
 {
-    return find(text, phrase, NULL) != NULL;
+    return find_phrase(text, phrase, NULL) != NULL;
 }
 
-static bool begins(const char *text, enum phrase phrase)
+static bool starts_with_phrase(const char *text, enum phrase phrase)
 {
     for (unsigned i = 0; i < WORDINGS && phrases[phrase][i] != NULL; i++) {
         if (strncmp(text, phrases[phrase][i], strlen(phrases[phrase][i])) == 0) {
@@ -158,18 +158,18 @@ static size_t rules_length(const char *text)
 }
 
 /* Copies a reason without its rule numbers: "text (S3)", or "S3: text" from older versions. */
-static void copy_plain(char *out, size_t size, const char *why)
+static void copy_without_rules(char *out, size_t size, const char *why)
 {
     size_t n = 0;
 
-    for (const char *at = why_plain(why); *(at += rules_length(at)) != '\0' && n + 1 < size; at++) {
+    for (const char *at = why_without_rule(why); *(at += rules_length(at)) != '\0' && n + 1 < size; at++) {
         out[n++] = *at;
     }
     out[n] = '\0';
 }
 
 /* Copies the n-th name in single quotes, counting from 0. The result is empty if there is none. */
-static void quoted(const char *text, unsigned n, char out[NAME_SIZE])
+static void copy_quoted_name(const char *text, unsigned n, char out[NAME_SIZE])
 {
     const char *end;
 
@@ -186,7 +186,7 @@ static void quoted(const char *text, unsigned n, char out[NAME_SIZE])
     }
 }
 
-static void *grown(void *list, unsigned n, size_t size)
+static void *grow_by_one(void *list, unsigned n, size_t size)
 {
     void *more = (n & (n - 1)) == 0 ? reallocarray(list, n ? 2 * (size_t)n : 1, size) : list;
 
@@ -204,8 +204,8 @@ static struct known_vm *known_vm(struct recoveries *r, const char *name)
             return &r->vm[i];
         }
     }
-    r->vm = grown(r->vm, r->vms, sizeof *r->vm);
-    copy(r->vm[r->vms].vm, NAME_SIZE, name);
+    r->vm = grow_by_one(r->vm, r->vms, sizeof *r->vm);
+    copy_text(r->vm[r->vms].vm, NAME_SIZE, name);
     return &r->vm[r->vms++];
 }
 
@@ -216,8 +216,8 @@ static struct known_node *known_node(struct recoveries *r, const char *name)
             return &r->node[i];
         }
     }
-    r->node = grown(r->node, r->nodes, sizeof *r->node);
-    copy(r->node[r->nodes].node, NAME_SIZE, name);
+    r->node = grow_by_one(r->node, r->nodes, sizeof *r->node);
+    copy_text(r->node[r->nodes].node, NAME_SIZE, name);
     return &r->node[r->nodes++];
 }
 
@@ -228,9 +228,9 @@ static struct recovery *add_recovery(struct recoveries *r, const char *node, con
     if (new == NULL) {
         abort();
     }
-    r->all = grown(r->all, r->n, sizeof(struct recovery *));
+    r->all = grow_by_one(r->all, r->n, sizeof(struct recovery *));
     r->all[r->n++] = new;
-    copy(new->node, NAME_SIZE, node);
+    copy_text(new->node, NAME_SIZE, node);
     new->index = e->index;
     new->lost_ms = e->ms;
     return new;
@@ -247,7 +247,7 @@ static struct recovery *loss_of(const struct recoveries *r, const char *node)
     return NULL;
 }
 
-static struct recovered *part_of(const struct recovery *v, const char *vm)
+static struct recovered *find_recovered_vm(const struct recovery *v, const char *vm)
 {
     for (unsigned i = 0; i < v->vms; i++) {
         if (strcmp(v->of[i].vm, vm) == 0) {
@@ -257,16 +257,17 @@ static struct recovered *part_of(const struct recovery *v, const char *vm)
     return NULL;
 }
 
-static struct recovered *add_part(struct recoveries *r, struct recovery *v, const char *vm, const char *from)
+static struct recovered *add_recovered_vm(struct recoveries *r, struct recovery *v, const char *vm,
+                                          const char *from)
 {
-    struct recovered *p = part_of(v, vm);
+    struct recovered *p = find_recovered_vm(v, vm);
     struct known_vm *known = known_vm(r, vm);
 
     if (p == NULL) {
-        v->of = grown(v->of, v->vms, sizeof *v->of);
+        v->of = grow_by_one(v->of, v->vms, sizeof *v->of);
         p = &v->of[v->vms++];
-        copy(p->vm, NAME_SIZE, vm);
-        copy(p->from, NAME_SIZE, from);
+        copy_text(p->vm, NAME_SIZE, vm);
+        copy_text(p->from, NAME_SIZE, from);
     }
     known->in = v;
     known->part = (unsigned)(p - v->of);
@@ -274,7 +275,7 @@ static struct recovered *add_part(struct recoveries *r, struct recovery *v, cons
 }
 
 /* Returns the VM's entry in a recovery that is still trying to start it, or NULL. */
-static struct recovered *open_part(struct recoveries *r, const char *vm)
+static struct recovered *pending_recovered_vm(struct recoveries *r, const char *vm)
 {
     const struct known_vm *known = known_vm(r, vm);
     struct recovered *p = known->in != NULL ? &known->in->of[known->part] : NULL;
@@ -286,10 +287,10 @@ static struct recovered *open_part(struct recoveries *r, const char *vm)
 
 /* Adds the VMs that were starting on the lost node to its recovery, because their starts continue
  * elsewhere. The rows do not say which other VMs were on the node. */
-static void lose_starts(struct recoveries *r, struct recovery *v)
+static void take_over_lost_starts(struct recoveries *r, struct recovery *v)
 {
     for (unsigned i = 0; i < r->vms; i++) {
-        struct recovered *old = open_part(r, r->vm[i].vm);
+        struct recovered *old = pending_recovered_vm(r, r->vm[i].vm);
 
         if (strcmp(r->vm[i].starts_on, v->node) != 0) {
             continue;
@@ -301,27 +302,28 @@ static void lose_starts(struct recoveries *r, struct recovery *v)
                            "node '%s' was also lost while the VM was starting on it", v->node);
         }
         r->vm[i].starts_on[0] = '\0';
-        (void)add_part(r, v, r->vm[i].vm, v->node);
+        (void)add_recovered_vm(r, v, r->vm[i].vm, v->node);
     }
 }
 
 static void node_lost(struct recoveries *r, const struct row *e, const char *why)
 {
     struct recovery *v = loss_of(r, e->node);
-    const char *seconds = NULL, *heard = find(why, LAST_CONTACT, &seconds);
+    const char *seconds = NULL, *heard = find_phrase(why, LAST_CONTACT, &seconds);
     char text[RECOVERY_TEXT];
 
     if (v == NULL || v->how != HOW_OPEN) { /* else the loss is already open: its clusterd failed first */
         v = add_recovery(r, e->node, e);
         v->heard_ms = heard != NULL ? e->ms - (int64_t)(1000 * strtod(seconds, NULL)) : 0;
-        lose_starts(r, v);
+        take_over_lost_starts(r, v);
     }
     (void)snprintf(text, sizeof text, "%.*s", (int)(heard != NULL ? heard - why : RECOVERY_TEXT), why);
-    copy_plain(v->why, sizeof v->why, text);
+    copy_without_rules(v->why, sizeof v->why, text);
 }
 
 /* Records that the node is confirmed off, so no VM runs there any more. */
-static void node_gone(struct recoveries *r, const struct row *e, const char *node, enum recovery_how how)
+static void node_confirmed_off(struct recoveries *r, const struct row *e, const char *node,
+                               enum recovery_how how)
 {
     struct recovery *v = loss_of(r, node);
     struct known_node *n = known_node(r, node);
@@ -339,7 +341,7 @@ static void node_up(struct recoveries *r, const struct row *e)
     struct recovery *v = loss_of(r, e->node);
     struct known_node *n = known_node(r, e->node);
 
-    if (!has(e->text, SAME_BOOT)) { /* else only its clusterd restarted */
+    if (!has_phrase(e->text, SAME_BOOT)) { /* else only its clusterd restarted */
         n->up_ms = e->ms;
     }
     if (v != NULL && v->how == HOW_OPEN) {
@@ -356,22 +358,22 @@ static void fence_begins(struct recoveries *r, const struct row *e)
     char node[NAME_SIZE];
     struct recovery *v;
 
-    quoted(e->text, 0, node);
+    copy_quoted_name(e->text, 0, node);
     v = loss_of(r, node);
     if (v != NULL && v->how == HOW_OPEN) {
         v->fences++;
         v->fence_ms = e->ms;
-        quoted(e->text, 1, v->by);
-        quoted(e->text, 2, v->from);
+        copy_quoted_name(e->text, 1, v->by);
+        copy_quoted_name(e->text, 2, v->from);
     }
 }
 
 /* Returns the loss that a fencing result belongs to. Rows of older versions name only the device and the
  * node that ran it; the oldest matching loss is then assumed. */
-static struct recovery *fenced(const struct recoveries *r, const struct row *e, const char *by,
-                               const char *from)
+static struct recovery *loss_of_fence_result(const struct recoveries *r, const struct row *e, const char *by,
+                                             const char *from)
 {
-    const char *of = find(e->text, FENCED_NODE, NULL);
+    const char *of = find_phrase(e->text, FENCED_NODE, NULL);
     char node[NAME_SIZE];
 
     if (e->node[0] != '\0' && strcmp(e->node, from) != 0) { /* older rows have the node that ran the agent */
@@ -379,7 +381,7 @@ static struct recovery *fenced(const struct recoveries *r, const struct row *e, 
     }
 
     if (of != NULL) {
-        quoted(of, 0, node);
+        copy_quoted_name(of, 0, node);
         return loss_of(r, node);
     }
     for (unsigned i = 0; i < r->n; i++) {
@@ -397,32 +399,34 @@ static void fence_ends(struct recoveries *r, const struct row *e)
     const char *reason = strstr(e->text, "): ");
     struct recovery *v;
 
-    quoted(e->text, 0, by);
-    quoted(e->text, 1, from);
-    v = fenced(r, e, by, from);
+    copy_quoted_name(e->text, 0, by);
+    copy_quoted_name(e->text, 1, from);
+    v = loss_of_fence_result(r, e, by, from);
     if (v == NULL || v->how != HOW_OPEN || strcmp(v->by, by) != 0) { /* the result is for an earlier loss */
         return;
     }
     v->by[0] = '\0';
-    if (!has(e->text, JOB_FAILED)) {
-        node_gone(r, e, v->node, HOW_FENCED);
+    if (!has_phrase(e->text, JOB_FAILED)) {
+        node_confirmed_off(r, e, v->node, HOW_FENCED);
     } else {
         reason = reason != NULL ? reason + 3 : "no reason given";
-        (void)snprintf(v->error, sizeof v->error, "device '%s' from node '%s': %.*s", by, from,
-                       (int)(has(reason, FENCED_NODE) ? find(reason, FENCED_NODE, NULL) - reason : 200),
-                       reason);
+        (void)snprintf(
+            v->error, sizeof v->error, "device '%s' from node '%s': %.*s", by, from,
+            (int)(has_phrase(reason, FENCED_NODE) ? find_phrase(reason, FENCED_NODE, NULL) - reason : 200),
+            reason);
     }
 }
 
 /* ---- restarting the VMs ---- */
 
 /* Creates a recovery for a single VM that stopped unexpectedly, with the reason that its node reported. */
-static struct recovery *ended_alone(struct recoveries *r, const struct row *e, const struct known_vm *vm)
+static struct recovery *recovery_for_vm_crash(struct recoveries *r, const struct row *e,
+                                              const struct known_vm *vm)
 {
     struct recovery *v = add_recovery(r, e->node, e);
 
-    copy(v->vm, NAME_SIZE, vm->vm);
-    copy(v->why, sizeof v->why, vm->why);
+    copy_text(v->vm, NAME_SIZE, vm->vm);
+    copy_text(v->why, sizeof v->why, vm->why);
     v->index = vm->index;
     v->lost_ms = v->confirmed_ms = vm->ended_ms;
     v->how = HOW_ENDED;
@@ -430,12 +434,14 @@ static struct recovery *ended_alone(struct recoveries *r, const struct row *e, c
 }
 
 /* Creates a recovery for a node whose failure no other node detected, as after a power outage. */
-static struct recovery *went_unseen(struct recoveries *r, const struct row *e, const struct known_node *n)
+static struct recovery *recovery_for_unseen_loss(struct recoveries *r, const struct row *e,
+                                                 const struct known_node *n)
 {
     struct recovery *v = add_recovery(r, e->node, e);
 
-    copy(v->why, sizeof v->why,
-         "no other node detected the failure: either all nodes were down, or the node came back immediately");
+    copy_text(
+        v->why, sizeof v->why,
+        "no other node detected the failure: either all nodes were down, or the node came back immediately");
     v->unseen = true;
     v->how = n->down_ms > n->up_ms ? n->how : HOW_RETURNED;
     v->lost_ms = v->confirmed_ms = n->down_ms > n->up_ms ? n->down_ms : n->up_ms;
@@ -445,13 +451,14 @@ static struct recovery *went_unseen(struct recoveries *r, const struct row *e, c
 
 /* Returns the recovery for VMs whose stop was not observed. VMs that are restarted at about the same time
  * share one, with the reason `why`. */
-static struct recovery *ended_together(struct recoveries *r, const struct row *e, const char *why)
+static struct recovery *recovery_for_unseen_stops(struct recoveries *r, const struct row *e, const char *why)
 {
     struct recovery *v = loss_of(r, e->node);
 
-    if (v == NULL || v->how != HOW_ENDED || e->ms - v->lost_ms > TOGETHER_MS || part_of(v, e->vm) != NULL) {
+    if (v == NULL || v->how != HOW_ENDED || e->ms - v->lost_ms > TOGETHER_MS ||
+        find_recovered_vm(v, e->vm) != NULL) {
         v = add_recovery(r, e->node, e);
-        copy(v->why, sizeof v->why, why);
+        copy_text(v->why, sizeof v->why, why);
         v->unseen = true;
         v->confirmed_ms = e->ms;
         v->how = HOW_ENDED;
@@ -468,22 +475,23 @@ static struct recovery *cause_of(struct recoveries *r, const struct row *e, cons
     int64_t word = n->up_ms > n->down_ms ? n->up_ms : n->down_ms;
 
     if (vm->ended_ms != 0) {
-        return ended_alone(r, e, vm);
+        return recovery_for_vm_crash(r, e, vm);
     }
     if (v != NULL && v->how != HOW_OPEN && v->how != HOW_ENDED && vm->up_ms <= v->lost_ms &&
         (v->back_ms == 0 || e->ms - v->back_ms < LATE_MS)) {
         return v;
     }
     if (word != 0 && word > vm->up_ms && e->ms - word < LATE_MS) {
-        return went_unseen(r, e, n);
+        return recovery_for_unseen_loss(r, e, n);
     }
-    if (has(e->why, ENDED_UNHEARD)) {
-        return ended_together(r, e,
-                              "the VMs were no longer running when their node rejoined, probably because it "
-                              "stopped them after losing quorum");
+    if (has_phrase(e->why, ENDED_UNHEARD)) {
+        return recovery_for_unseen_stops(
+            r, e,
+            "the VMs were no longer running when their node rejoined, probably because it "
+            "stopped them after losing quorum");
     }
     return r->gap_ms != 0 && e->ms - r->gap_ms < LATE_MS
-               ? ended_together(
+               ? recovery_for_unseen_stops(
                      r, e,
                      "the cause is missing from this node's audit trail; try the command on another node")
                : NULL;
@@ -492,9 +500,9 @@ static struct recovery *cause_of(struct recoveries *r, const struct row *e, cons
 static void start_begins(struct recoveries *r, const struct row *e)
 {
     struct known_vm *vm = known_vm(r, e->vm);
-    struct recovered *p = open_part(r, e->vm);
+    struct recovered *p = pending_recovered_vm(r, e->vm);
 
-    if (!has(e->why, NOT_RUNNING)) {
+    if (!has_phrase(e->why, NOT_RUNNING)) {
         return;
     }
     if (p == NULL) {
@@ -503,22 +511,22 @@ static void start_begins(struct recoveries *r, const struct row *e)
         if (v == NULL) {
             return;
         }
-        p = add_part(r, v, e->vm, e->node);
+        p = add_recovered_vm(r, v, e->vm, e->node);
     }
     p->op = e->op;
     p->state = RECOVERED_STARTING;
     p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
-    copy_plain(p->place, sizeof p->place, e->why);
+    copy_without_rules(p->place, sizeof p->place, e->why);
     vm->ended_ms = 0;
 }
 
 static void job_begins(struct recoveries *r, const struct row *e)
 {
-    struct recovered *p = open_part(r, e->vm);
-    bool launch = begins(e->text, START_JOB);
+    struct recovered *p = pending_recovered_vm(r, e->vm);
+    bool launch = starts_with_phrase(e->text, START_JOB);
 
     if (launch) {
-        copy(known_vm(r, e->vm)->starts_on, NAME_SIZE, e->node);
+        copy_text(known_vm(r, e->vm)->starts_on, NAME_SIZE, e->node);
     }
     if (!launch || p == NULL) {
         return;
@@ -528,32 +536,32 @@ static void job_begins(struct recoveries *r, const struct row *e)
     p->state = RECOVERED_STARTING;
     p->decided_ms = p->decided_ms ? p->decided_ms : e->ms;
     p->started_ms = p->started_ms ? p->started_ms : e->ms;
-    copy(p->to, NAME_SIZE, e->node);
-    if (!has(e->why, NOT_RUNNING)) { /* else it is a retry on the same node */
-        copy_plain(p->place, sizeof p->place, e->why);
+    copy_text(p->to, NAME_SIZE, e->node);
+    if (!has_phrase(e->why, NOT_RUNNING)) { /* else it is a retry on the same node */
+        copy_without_rules(p->place, sizeof p->place, e->why);
     }
 }
 
 static void job_ends(struct recoveries *r, const struct row *e)
 {
-    struct recovered *p = open_part(r, e->vm);
+    struct recovered *p = pending_recovered_vm(r, e->vm);
     struct known_vm *vm = known_vm(r, e->vm);
     const char *reason = strstr(e->text, "): ");
 
     reason = reason != NULL ? reason : strstr(e->text, ": ");
     vm->starts_on[0] = '\0';
-    if (has(e->text, VM_RUNNING)) {
+    if (has_phrase(e->text, VM_RUNNING)) {
         vm->up_ms = e->ms;
         vm->ended_ms = 0;
     }
     if (p == NULL) {
         return;
     }
-    if (has(e->text, VM_RUNNING)) {
-        copy(p->to, NAME_SIZE, e->node);
+    if (has_phrase(e->text, VM_RUNNING)) {
+        copy_text(p->to, NAME_SIZE, e->node);
         p->up_ms = e->ms;
         p->state = RECOVERED_UP;
-    } else if (has(e->text, JOB_FAILED)) {
+    } else if (has_phrase(e->text, JOB_FAILED)) {
         p->state = RECOVERED_FAILED; /* until the next attempt */
         (void)snprintf(p->error, sizeof p->error, "node '%s': %.300s", e->node,
                        reason != NULL ? reason + strcspn(reason, " ") + 1 : "no reason given");
@@ -563,34 +571,34 @@ static void job_ends(struct recoveries *r, const struct row *e)
 /* Marks the VM as up when its start operation succeeds, in case no job result reported it as running. */
 static void op_ends(struct recoveries *r, const struct row *e)
 {
-    struct recovered *p = open_part(r, e->vm);
+    struct recovered *p = pending_recovered_vm(r, e->vm);
 
-    if (p != NULL && p->op == e->op && has(e->text, OP_DONE)) {
+    if (p != NULL && p->op == e->op && has_phrase(e->text, OP_DONE)) {
         p->up_ms = e->ms;
         p->state = RECOVERED_UP;
     }
 }
 
 /* Closes the VM's recovery, because an operator stopped or removed the VM. */
-static void given_up(struct recoveries *r, const struct row *e, const char *why)
+static void close_vm_recovery(struct recoveries *r, const struct row *e, const char *why)
 {
-    struct recovered *p = open_part(r, e->vm);
+    struct recovered *p = pending_recovered_vm(r, e->vm);
 
     if (p != NULL) {
         p->state = RECOVERED_FAILED;
         p->closed = true;
-        copy(p->error, sizeof p->error, why);
+        copy_text(p->error, sizeof p->error, why);
     }
 }
 
 /* Records the guest agent's first response, if the guest has an agent. A much later response does not mark
  * the end of the boot. */
-static void guest_answers(struct recoveries *r, const struct row *e)
+static void guest_agent_responded(struct recoveries *r, const struct row *e)
 {
     const struct known_vm *known = known_vm(r, e->vm);
     struct recovered *p = known->in != NULL ? &known->in->of[known->part] : NULL;
 
-    if (p != NULL && p->state == RECOVERED_UP && p->guest_ms == 0 && has(e->text, GUEST_ANSWERS) &&
+    if (p != NULL && p->state == RECOVERED_UP && p->guest_ms == 0 && has_phrase(e->text, GUEST_ANSWERS) &&
         e->ms - p->up_ms < LATE_MS) {
         p->guest_ms = e->ms;
     }
@@ -603,13 +611,13 @@ static void vm_ended(struct recoveries *r, const struct row *e)
 
     vm->ended_ms = e->ms;
     vm->index = e->index;
-    (void)find(e->text, END_CAUSE, &cause);
-    copy(vm->why, sizeof vm->why, cause);
+    (void)find_phrase(e->text, END_CAUSE, &cause);
+    copy_text(vm->why, sizeof vm->why, cause);
 }
 
 /* ---- dispatching rows ---- */
 
-static void of_node(struct recoveries *r, const struct row *e)
+static void handle_node_row(struct recoveries *r, const struct row *e)
 {
     if (strcmp(e->kind, "node-lost") == 0) {
         node_lost(r, e, e->why);
@@ -618,13 +626,13 @@ static void of_node(struct recoveries *r, const struct row *e)
     } else if (strcmp(e->kind, "node-up") == 0) {
         node_up(r, e);
     } else if (strcmp(e->kind, "node-confirmed-down") == 0) {
-        node_gone(r, e, e->node, has(e->why, DEVICES_CONFIRM) ? HOW_OFF : HOW_OPERATOR);
+        node_confirmed_off(r, e, e->node, has_phrase(e->why, DEVICES_CONFIRM) ? HOW_OFF : HOW_OPERATOR);
     }
 }
 
-static void of_vm(struct recoveries *r, const struct row *e)
+static void handle_vm_row(struct recoveries *r, const struct row *e)
 {
-    if (strcmp(e->kind, "op-begin") == 0 && begins(e->text, START_OP)) {
+    if (strcmp(e->kind, "op-begin") == 0 && starts_with_phrase(e->text, START_OP)) {
         start_begins(r, e);
     } else if (strcmp(e->kind, "job") == 0) {
         job_begins(r, e);
@@ -635,15 +643,15 @@ static void of_vm(struct recoveries *r, const struct row *e)
     } else if (strcmp(e->kind, "vm-ended") == 0) {
         vm_ended(r, e);
     } else if (strcmp(e->kind, "vm-guest") == 0) {
-        guest_answers(r, e);
+        guest_agent_responded(r, e);
     } else if (strcmp(e->kind, "vm-stop") == 0) {
-        given_up(r, e, "an operator stopped the VM");
+        close_vm_recovery(r, e, "an operator stopped the VM");
     } else if (strcmp(e->kind, "vm-remove") == 0) {
-        given_up(r, e, "the VM was removed from the cluster");
+        close_vm_recovery(r, e, "the VM was removed from the cluster");
     }
 }
 
-void recoveries_row(struct recoveries *r, struct json_object *event)
+void recoveries_add_row(struct recoveries *r, struct json_object *event)
 {
     struct row e = {.kind = text_of(event, "kind"),
                     .node = text_of(event, "node"),
@@ -654,42 +662,42 @@ void recoveries_row(struct recoveries *r, struct json_object *event)
                     .index = (uint64_t)out_int(event, "index"),
                     .op = strtoull(text_of(event, "op"), NULL, 10)};
 
-    if (has(e.text, REJECTED)) {
+    if (has_phrase(e.text, REJECTED)) {
         return; /* a rejected event changed nothing */
     }
     if ((!r->begun && !r->cut && e.index > BEGIN_INDEX) || strcmp(e.kind, "missing") == 0) {
         r->gap_ms = e.ms;
     }
     r->begun = true;
-    if (strcmp(e.kind, "job") == 0 && begins(e.text, FENCE_JOB)) {
+    if (strcmp(e.kind, "job") == 0 && starts_with_phrase(e.text, FENCE_JOB)) {
         fence_begins(r, &e);
-    } else if (strcmp(e.kind, "job-result") == 0 && begins(e.text, FENCE_RESULT)) {
+    } else if (strcmp(e.kind, "job-result") == 0 && starts_with_phrase(e.text, FENCE_RESULT)) {
         fence_ends(r, &e);
     } else if (e.vm[0] != '\0') {
-        of_vm(r, &e);
+        handle_vm_row(r, &e);
     } else if (e.node[0] != '\0') {
-        of_node(r, &e);
+        handle_node_row(r, &e);
     }
 }
 
-void recoveries_waits(struct recoveries *r, const char *vm, const char *owner, const char *why)
+void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char *owner, const char *why)
 {
     const struct known_vm *known = known_vm(r, vm);
-    struct recovered *p = open_part(r, vm);
+    struct recovered *p = pending_recovered_vm(r, vm);
     struct recovery *v = loss_of(r, owner);
 
     if (p == NULL && known->ended_ms != 0) { /* it stopped unexpectedly and is not being restarted */
-        p = add_part(r, ended_alone(r, &(struct row){.node = owner}, known), vm, owner);
+        p = add_recovered_vm(r, recovery_for_vm_crash(r, &(struct row){.node = owner}, known), vm, owner);
     }
     /* After the node has rejoined, the VM may be down for another reason. */
-    if (p == NULL && v != NULL && v->how != HOW_ENDED && v->back_ms == 0 && part_of(v, vm) == NULL &&
-        known_vm(r, vm)->up_ms <= v->lost_ms) {
-        p = add_part(r, v, vm, owner);
+    if (p == NULL && v != NULL && v->how != HOW_ENDED && v->back_ms == 0 &&
+        find_recovered_vm(v, vm) == NULL && known_vm(r, vm)->up_ms <= v->lost_ms) {
+        p = add_recovered_vm(r, v, vm, owner);
     }
     if (p != NULL) {
         p->state = p->state == RECOVERED_FAILED ? p->state : RECOVERED_WAITING;
-        p->closed = begins(why, NO_RESTART); /* priority=none: it is meant to stay down */
-        copy_plain(p->error, sizeof p->error, why);
+        p->closed = starts_with_phrase(why, NO_RESTART); /* priority=none: it is meant to stay down */
+        copy_without_rules(p->error, sizeof p->error, why);
     }
 }
 

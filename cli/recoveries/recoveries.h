@@ -63,9 +63,9 @@ struct recoveries;
 struct recoveries *recoveries_new(bool cut);
 void recoveries_free(struct recoveries *r);
 /* Processes the next row of the audit trail. */
-void recoveries_row(struct recoveries *r, struct json_object *event);
+void recoveries_add_row(struct recoveries *r, struct json_object *event);
 /* Records that a VM should be running but is still down, which no row reports. */
-void recoveries_waits(struct recoveries *r, const char *vm, const char *owner, const char *why);
+void recoveries_add_waiting_vm(struct recoveries *r, const char *vm, const char *owner, const char *why);
 /* Returns the n-th recovery, oldest first, or NULL after the last. The pointer is valid until the next row
  * is processed. */
 const struct recovery *recoveries_at(const struct recoveries *r, unsigned n);
@@ -76,8 +76,8 @@ struct json_object *recoveries_document(const struct recoveries *r, int64_t sinc
 
 /* Queries the cluster, and returns the recoveries since since_ms (0: the most recent ones) like
  * recoveries_document(). On failure, prints the error, sets *rc and returns NULL (recoveries/ask.c). */
-struct json_object *recoveries_ask(struct cli *c, int64_t since_ms, const char *node, const char *vm,
-                                   int *rc);
+struct json_object *recoveries_fetch(struct cli *c, int64_t since_ms, const char *node, const char *vm,
+                                     int *rc);
 
 /* Returns a one-line summary of the last recovery that involved `node` or `vm`, or NULL if there is no
  * recent one. The caller frees it. */

@@ -24,7 +24,7 @@ static const char *how_text(struct json_object *v)
     return "";
 }
 
-static unsigned up_of(struct json_object *vms)
+static unsigned count_vms_up(struct json_object *vms)
 {
     unsigned up = 0;
 
@@ -35,7 +35,7 @@ static unsigned up_of(struct json_object *vms)
 }
 
 /* Prints, for example, "node3 lost at 02:14:07, fenced after 0.6 s". */
-static void say_lost(FILE *f, struct json_object *v)
+static void print_loss(FILE *f, struct json_object *v)
 {
     const char *lost = out_text(v, "lost"), *node = out_text(v, "node");
 
@@ -60,14 +60,14 @@ static void say_lost(FILE *f, struct json_object *v)
 }
 
 /* Prints, for example, ", 12 of 12 VMs up after 9.4 s". */
-static void say_up(FILE *f, struct json_object *v)
+static void print_vms_up(FILE *f, struct json_object *v)
 {
     struct json_object *vms = out_get(v, "vms");
     size_t n = out_length(vms);
 
     if (n > 0) {
-        fprintf(f, ", %u of %zu VM%s up", up_of(vms), n, n == 1 ? "" : "s");
-        if (!out_is_null(v, "ended") && up_of(vms) > 0) {
+        fprintf(f, ", %u of %zu VM%s up", count_vms_up(vms), n, n == 1 ? "" : "s");
+        if (!out_is_null(v, "ended") && count_vms_up(vms) > 0) {
             fprintf(f, " after %s", out_lasted(out_text(v, "lost"), out_text(v, "ended")));
         }
     } else if (!out_is_null(v, "confirmed")) {
@@ -85,7 +85,7 @@ static const struct {
              {"start", "started", "up", "to start the VM"},
              {"guest", "up", "guest", "for the guest to boot"}};
 
-static void say_slowest(FILE *f, struct json_object *slowest)
+static void print_slowest_step(FILE *f, struct json_object *slowest)
 {
     for (size_t i = 0; out_int(slowest, "ms") >= SHOWN_MS && i < sizeof parts / sizeof parts[0]; i++) {
         if (strcmp(out_text(slowest, "part"), parts[i].part) == 0) {
@@ -98,7 +98,7 @@ static void say_slowest(FILE *f, struct json_object *slowest)
 }
 
 /* Returns the duration of step i for this VM, or a negative number if it is unknown. */
-static int64_t part_ms(struct json_object *vm, size_t i)
+static int64_t step_ms(struct json_object *vm, size_t i)
 {
     return out_is_null(vm, parts[i].from) || out_is_null(vm, parts[i].until)
                ? -1
@@ -106,16 +106,16 @@ static int64_t part_ms(struct json_object *vm, size_t i)
 }
 
 /* Prints, for example, ": 0.6 s to select a node, 3.4 s to start the VM (slowest step)". */
-static void say_parts(FILE *f, struct json_object *vm)
+static void print_step_durations(FILE *f, struct json_object *vm)
 {
     const char *before = ": ";
     size_t slowest = 0;
 
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        slowest = part_ms(vm, i) > part_ms(vm, slowest) ? i : slowest;
+        slowest = step_ms(vm, i) > step_ms(vm, slowest) ? i : slowest;
     }
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        int64_t ms = part_ms(vm, i);
+        int64_t ms = step_ms(vm, i);
 
         if (ms >= SHOWN_MS) {
             fprintf(f, "%s%.1f s %s%s", before, (double)ms / 1000, parts[i].text,
@@ -126,12 +126,12 @@ static void say_parts(FILE *f, struct json_object *vm)
 }
 
 /* Prints, for example, "; up on node2 after 4.1 s", followed by the duration of each step. */
-static void say_vm(FILE *f, struct json_object *o, struct json_object *slowest)
+static void print_vm_outcome(FILE *f, struct json_object *o, struct json_object *slowest)
 {
     if (!out_is_null(o, "up")) {
         fprintf(f, "; up on %s after %s", out_text(o, "to"),
                 out_lasted(out_text(o, "lost"), out_text(o, "up")));
-        say_parts(f, o);
+        print_step_durations(f, o);
         if (!out_is_null(slowest, "hint") &&
             (out_is_null(slowest, "vm") || strcmp(out_text(slowest, "vm"), out_text(o, "vm")) == 0)) {
             fprintf(f, "; to speed this up: %s", out_text(slowest, "hint"));
@@ -154,26 +154,26 @@ char *recoveries_line(struct json_object *document, const char *vm)
         return NULL;
     }
     fprintf(f, "last recovery: ");
-    say_lost(f, v);
+    print_loss(f, v);
     for (size_t i = 0; vm != NULL && i < out_length(vms); i++) {
         if (strcmp(out_text(json_object_array_get_idx(vms, i), "vm"), vm) == 0) {
-            say_vm(f, json_object_array_get_idx(vms, i), out_get(v, "slowest"));
+            print_vm_outcome(f, json_object_array_get_idx(vms, i), out_get(v, "slowest"));
         }
     }
     if (vm == NULL) {
-        say_up(f, v);
+        print_vms_up(f, v);
     }
     fclose(f);
     return text;
 }
 
-static const char *after(struct json_object *vm, const char *from, const char *to)
+static const char *duration_between(struct json_object *vm, const char *from, const char *to)
 {
     return out_is_null(vm, from) || out_is_null(vm, to) ? "-"
                                                         : out_lasted(out_text(vm, from), out_text(vm, to));
 }
 
-static bool any_guest(struct json_object *vms)
+static bool any_guest_responded(struct json_object *vms)
 {
     for (size_t i = 0; i < out_length(vms); i++) {
         if (!out_is_null(json_object_array_get_idx(vms, i), "guest")) {
@@ -187,7 +187,7 @@ static void print_vms(struct json_object *vms)
 {
     static const char *const titles[] = {"VM",    "STATE", "NODE",       "PLACEMENT", "QUEUED",
                                          "START", "TOTAL", "GUEST BOOT", "REASON"};
-    bool guests = any_guest(vms); /* whether any guest agent responded */
+    bool guests = any_guest_responded(vms); /* whether any guest agent responded */
     struct table *t = table_new(guests ? 9 : 8);
 
     for (size_t i = 0; i < 9; i++) {
@@ -201,12 +201,12 @@ static void print_vms(struct json_object *vms)
         table_cell(t, "%s", out_text(o, "vm"));
         table_cell(t, "%s", out_text(o, "state"));
         table_cell(t, "%s", out_text(o, "to"));
-        table_cell(t, "%s", after(o, "confirmed", "decided"));
-        table_cell(t, "%s", after(o, "decided", "started"));
-        table_cell(t, "%s", after(o, "started", "up"));
-        table_cell(t, "%s", after(o, "lost", "up"));
+        table_cell(t, "%s", duration_between(o, "confirmed", "decided"));
+        table_cell(t, "%s", duration_between(o, "decided", "started"));
+        table_cell(t, "%s", duration_between(o, "started", "up"));
+        table_cell(t, "%s", duration_between(o, "lost", "up"));
         if (guests) {
-            table_cell(t, "%s", after(o, "up", "guest"));
+            table_cell(t, "%s", duration_between(o, "up", "guest"));
         }
         table_cell(t, "%s", out_is_null(o, "why") ? "" : out_text(o, "why"));
     }
@@ -224,10 +224,10 @@ void recoveries_print(struct json_object *document)
         struct json_object *v = json_object_array_get_idx(list, i);
 
         printf("%s", colour(COLOUR_BOLD));
-        say_lost(stdout, v);
-        say_up(stdout, v);
+        print_loss(stdout, v);
+        print_vms_up(stdout, v);
         printf("%s", colour(COLOUR_NONE));
-        say_slowest(stdout, out_get(v, "slowest"));
+        print_slowest_step(stdout, out_get(v, "slowest"));
         printf("\n");
         printf("  why: %s\n", out_text(v, "why"));
         if (!out_is_null(v, "error")) {

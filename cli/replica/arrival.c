@@ -13,7 +13,7 @@
 
 static int refuse_unknown(struct cli *c, const char *name)
 {
-    struct json_object *vm = arrival_show(c, name), *sent = out_get(vm, "replica");
+    struct json_object *vm = arrival_get_vm(c, name), *sent = out_get(vm, "replica");
     char hint[400] = "to list the replicas, run this command on a node that has their volume mounted: "
                      "clusterctl replica list";
 
@@ -29,7 +29,8 @@ static int refuse_unknown(struct cli *c, const char *name)
 
 /* Selects the only replica with this name. Returns 0 and sets *found (borrowed), or the code of the
  * printed error. */
-static int choose(struct cli *c, const char *name, struct json_object *received, struct json_object **found)
+static int choose_replica(struct cli *c, const char *name, struct json_object *received,
+                          struct json_object **found)
 {
     const char *from = cli_value(c, "from");
 
@@ -76,8 +77,8 @@ int arrival_find(struct cli *c, const char *name, struct json_object **replica, 
 
     *replica = *point = NULL;
     if (rc == 0) {
-        received = replicas_look(NULL, out_get(sites, "sites"));
-        rc = choose(c, name, received, replica);
+        received = replicas_read_volumes(NULL, out_get(sites, "sites"));
+        rc = choose_replica(c, name, received, replica);
     }
     if (rc == 0) {
         rc = arrival_point(c, *replica, "replica", "list the recovery points: clusterctl --json replica list",
@@ -89,7 +90,7 @@ int arrival_find(struct cli *c, const char *name, struct json_object **replica, 
 
 /* ---- the VM in this cluster ---- */
 
-struct json_object *arrival_show(struct cli *c, const char *name)
+struct json_object *arrival_get_vm(struct cli *c, const char *name)
 {
     struct json_object *vm = NULL;
     struct err err = ERR_INIT;

@@ -21,7 +21,7 @@ int arrival_point(struct cli *c, struct json_object *of, const char *kind, const
 struct json_object *arrival_request(struct json_object *replica, struct json_object *point);
 
 /* Returns the VM's `vm show` document (owned by the caller), or NULL if the query fails. */
-struct json_object *arrival_show(struct cli *c, const char *name);
+struct json_object *arrival_get_vm(struct cli *c, const char *name);
 /* Adds the VM with the definition in `answer`. `settings` is in the form of `vm show`, or NULL. */
 int arrival_add(struct cli *c, const char *name, struct json_object *answer, struct json_object *settings);
 /* Sends `vm start` or `vm stop`, and waits for the operation. */

@@ -5,7 +5,7 @@
 
 #include "output/output.h"
 
-#define LOOK_MS 3000
+#define READ_TIMEOUT_MS 3000
 
 int replicas_call(const char *action, struct json_object *request, long timeout_ms,
                   struct json_object **result, struct err *err)
@@ -21,7 +21,7 @@ int replicas_call(const char *action, struct json_object *request, long timeout_
 
 /* Returns a volume's request in `volumes`, which is {PATH: {"volume", "vms", "sites"}}. Creates the
  * request if needed. */
-static struct json_object *about(struct json_object *volumes, const char *path)
+static struct json_object *request_for_volume(struct json_object *volumes, const char *path)
 {
     struct json_object *o = out_get(volumes, path);
 
@@ -35,19 +35,21 @@ static struct json_object *about(struct json_object *volumes, const char *path)
     return o;
 }
 
-static void add_all(struct json_object *volumes, struct json_object *list, const char *member,
-                    const char *key)
+static void add_to_requests(struct json_object *volumes, struct json_object *list, const char *member,
+                            const char *key)
 {
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
         if (!out_is_null(o, "folder")) {
-            append_text(out_get(about(volumes, out_text(o, "folder")), member), out_text(o, key));
+            append_text(out_get(request_for_volume(volumes, out_text(o, "folder")), member),
+                        out_text(o, key));
         }
     }
 }
 
-static void take(struct json_object *answer, struct json_object *replicas, struct json_object *received)
+static void merge_volume_reply(struct json_object *answer, struct json_object *replicas,
+                               struct json_object *received)
 {
     struct json_object *list = out_get(answer, "received");
 
@@ -64,7 +66,7 @@ static void take(struct json_object *answer, struct json_object *replicas, struc
     }
 }
 
-struct json_object *replicas_look(struct json_object *replicas, struct json_object *sites)
+struct json_object *replicas_read_volumes(struct json_object *replicas, struct json_object *sites)
 {
     struct json_object *volumes = json_object_new_object(), *received = json_object_new_array();
     struct asked *asked;
@@ -73,8 +75,8 @@ struct json_object *replicas_look(struct json_object *replicas, struct json_obje
     for (size_t i = 0; i < out_length(replicas); i++) {
         put_json(json_object_array_get_idx(replicas, i), "figures", NULL);
     }
-    add_all(volumes, replicas, "vms", "uuid");
-    add_all(volumes, sites, "sites", "name");
+    add_to_requests(volumes, replicas, "vms", "uuid");
+    add_to_requests(volumes, sites, "sites", "name");
     asked = calloc((size_t)json_object_object_length(volumes) + 1, sizeof *asked);
     JSON_EACH(volumes, it)
     {
@@ -86,10 +88,10 @@ struct json_object *replicas_look(struct json_object *replicas, struct json_obje
         }
     }
     if (n > 0) {
-        ask_hosts("look", asked, n, LOOK_MS);
+        ask_hosts("look", asked, n, READ_TIMEOUT_MS);
     }
     for (unsigned i = 0; i < n; i++) {
-        take(asked[i].result, replicas, received);
+        merge_volume_reply(asked[i].result, replicas, received);
         json_object_put(asked[i].result);
     }
     free(asked);

@@ -18,6 +18,6 @@ int replicas_call(const char *action, struct json_object *request, long timeout_
  * Returns the replicas received from `sites`, from `site list`, as an array that the caller owns. A volume
  * that hangs times out, and its data is omitted.
  */
-struct json_object *replicas_look(struct json_object *replicas, struct json_object *sites);
+struct json_object *replicas_read_volumes(struct json_object *replicas, struct json_object *sites);
 
 #endif

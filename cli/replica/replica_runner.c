@@ -15,7 +15,7 @@
 #include "read_file.h"
 
 #define ANSWER_MAX (4u << 20)
-#define LOOK_MS    500
+#define POLL_MS    500
 
 extern char **environ;
 
@@ -28,7 +28,7 @@ static const char *program_of(const char *action)
     return CLUSTERD_REPLICAS_PROGRAM;
 }
 
-static int spawn(const char *action, int in, int out, pid_t *pid)
+static int spawn_action(const char *action, int in, int out, pid_t *pid)
 {
     const char *const argv[] = {program_of(action), action, NULL};
     posix_spawn_file_actions_t files;
@@ -50,7 +50,7 @@ static int spawn(const char *action, int in, int out, pid_t *pid)
 }
 
 /* Waits for the process. Returns true if it was killed because goes_on() returned false. */
-static bool wait_for(struct cli *c, pid_t pid, bool (*goes_on)(struct cli *c), int *status)
+static bool wait_for_action(struct cli *c, pid_t pid, bool (*goes_on)(struct cli *c), int *status)
 {
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
     struct sigaction old;
@@ -62,7 +62,7 @@ static bool wait_for(struct cli *c, pid_t pid, bool (*goes_on)(struct cli *c), i
             (void)kill(pid, SIGKILL);
             ended = true;
         }
-        client_pause(c, LOOK_MS);
+        client_pause(c, POLL_MS);
     }
     (void)sigaction(SIGINT, &old, NULL);
     return ended;
@@ -88,8 +88,8 @@ static int read_answer(int fd, int status, struct json_object **result, struct e
     return *result != NULL ? 0 : err->rc;
 }
 
-int shown_run(struct cli *c, const char *action, struct json_object *request, bool (*goes_on)(struct cli *c),
-              struct json_object **result, struct err *err)
+int replica_runner_run(struct cli *c, const char *action, struct json_object *request,
+                       bool (*goes_on)(struct cli *c), struct json_object **result, struct err *err)
 {
     const char *text = json_object_to_json_string_ext(request, JSON_C_TO_STRING_PLAIN);
     int in = memfd_create("request", MFD_CLOEXEC), out = memfd_create("answer", MFD_CLOEXEC), status = 0, rc;
@@ -99,10 +99,10 @@ int shown_run(struct cli *c, const char *action, struct json_object *request, bo
     *result = NULL;
     rc = in < 0 || out < 0 || write(in, text, len) != (ssize_t)len || lseek(in, 0, SEEK_SET) != 0
              ? errno
-             : spawn(action, in, out, &pid);
+             : spawn_action(action, in, out, &pid);
     if (rc != 0) {
         rc = err_set(err, RC_FAILED, "cannot run '%s': %s", program_of(action), strerror(rc));
-    } else if (wait_for(c, pid, goes_on, &status)) {
+    } else if (wait_for_action(c, pid, goes_on, &status)) {
         rc = err_set(err, RC_BUSY, "the operation was aborted");
     } else {
         rc = read_answer(out, status, result, err);

@@ -21,7 +21,7 @@ static struct json_object *list_sites(struct cli *c)
     return result;
 }
 
-bool replica_storage_is_meant(struct cli *c)
+bool replica_storage_applies(struct cli *c)
 {
     AUTO_JSON struct json_object *vm = NULL, *sites = NULL, *received = NULL;
     bool is = false;
@@ -29,9 +29,9 @@ bool replica_storage_is_meant(struct cli *c)
     if (c->args != 1 || cli_value(c, "storage") == NULL) {
         return false;
     }
-    vm = arrival_show(c, c->arg[0]);
+    vm = arrival_get_vm(c, c->arg[0]);
     sites = vm == NULL ? list_sites(c) : NULL;
-    received = sites != NULL ? replicas_look(NULL, out_get(sites, "sites")) : NULL;
+    received = sites != NULL ? replicas_read_volumes(NULL, out_get(sites, "sites")) : NULL;
     for (size_t i = 0; i < out_length(received); i++) {
         is = is || strcmp(out_text(json_object_array_get_idx(received, i), "vm"), c->arg[0]) == 0;
     }
@@ -39,7 +39,7 @@ bool replica_storage_is_meant(struct cli *c)
 }
 
 /* Writes the replica's default directory, on the volume that receives its site's replicas. */
-static void name_home(struct cli *c, struct json_object *replica, char *out, size_t size)
+static void default_replica_directory(struct cli *c, struct json_object *replica, char *out, size_t size)
 {
     struct json_object *result = list_sites(c), *sites = out_get(result, "sites");
     const char *site = out_text(replica, "site"), *folder = out_text(replica, "folder");
@@ -71,7 +71,7 @@ int replica_storage_move(struct cli *c)
         cli_note(c, "%s: the replica from site '%s' would be moved to volume '%s'", name,
                  out_text(replica, "site"), volume);
     } else if (rc == 0) {
-        name_home(c, replica, home, sizeof home);
+        default_replica_directory(c, replica, home, sizeof home);
         args = client_args("folder", out_text(replica, "folder"), "volume", out_text(found, "path"), "home",
                            home, NULL);
         cli_note(c, "%s: moving the replica (received from site '%s') to volume '%s'", name,

@@ -9,11 +9,11 @@
 #include "received.h"
 #include "common/units.h"
 
-#define CALL_MS   1800000 /* includes applying received data that is not in the images yet */
-#define BUSY_MS   120000  /* how long to wait for an update that is being received */
-#define BEAT_MS   400     /* poll interval; shorter than WISH_BEAT_MS */
-#define HEAR_MS   20000   /* time for the primary site's first response */
-#define SILENT_MS 600000  /* longest allowed gap between its later responses */
+#define CALL_MS        1800000 /* includes applying received data that is not in the images yet */
+#define BUSY_MS        120000  /* how long to wait for an update that is being received */
+#define BEAT_MS        400     /* poll interval; shorter than FAILOVER_REFRESH_MS */
+#define FIRST_REPLY_MS 20000   /* time for the primary site's first response */
+#define SILENT_MS      600000  /* longest allowed gap between its later responses */
 
 int switch_call(struct cli *c, const char *action, struct json_object *request, struct json_object **result,
                 struct err *err)
@@ -30,7 +30,7 @@ int switch_call(struct cli *c, const char *action, struct json_object *request, 
 
 /* ---- requesting the handover ---- */
 
-struct asking {
+struct handover_request {
     struct cli *c;
     const char *name, *site;
     struct json_object *request; /* {"folder", "wish"} */
@@ -39,7 +39,7 @@ struct asking {
     char said[400];
 };
 
-static int refuse_late(struct asking *a, const char *why)
+static int refuse_timed_out(struct handover_request *a, const char *why)
 {
     return cli_refuse(
         a->c, RC_TIMED_OUT,
@@ -50,7 +50,8 @@ static int refuse_late(struct asking *a, const char *why)
 
 /* Evaluates the primary site's latest response. Returns 1 to poll again, 0 when done, or the code of the
  * printed error. *out is filled only if the VM was handed over. */
-static int judge(struct asking *a, struct json_object *answer, struct switched *out)
+static int check_handover_reply(struct handover_request *a, struct json_object *answer,
+                                struct switch_handover *out)
 {
     const char *state = out_text(answer, "state"), *said = out_text(answer, "said");
     int64_t now = client_now_ms();
@@ -68,20 +69,20 @@ static int judge(struct asking *a, struct json_object *answer, struct switched *
         cli_note(a->c, "%s: %s", a->name, said);
     }
     if (strcmp(state, "given") == 0) {
-        *out = (struct switched){out_int(a->request, "wish"), out_bool(answer, "ran"),
-                                 out_int(answer, "still_ms")};
+        *out = (struct switch_handover){out_int(a->request, "wish"), out_bool(answer, "ran"),
+                                        out_int(answer, "still_ms")};
         return 0;
     }
     if (a->last == 0) {
-        return now - a->begun < HEAR_MS ? 1 : 0;
+        return now - a->begun < FIRST_REPLY_MS ? 1 : 0;
     }
     if (a->c->timeout_ms >= 0 && now - a->begun > a->c->timeout_ms) {
-        return refuse_late(a, "did not hand over the VM before the timeout");
+        return refuse_timed_out(a, "did not hand over the VM before the timeout");
     }
-    return now - a->last < SILENT_MS ? 1 : refuse_late(a, "stopped responding");
+    return now - a->last < SILENT_MS ? 1 : refuse_timed_out(a, "stopped responding");
 }
 
-static int await(struct asking *a, struct switched *out)
+static int await_handover(struct handover_request *a, struct switch_handover *out)
 {
     int rc = 1;
 
@@ -94,7 +95,7 @@ static int await(struct asking *a, struct switched *out)
             return cli_fail(a->c, &err, "cannot check whether the other site has handed over VM '%s'",
                             a->name);
         }
-        rc = judge(a, answer, out);
+        rc = check_handover_reply(a, answer, out);
         json_object_put(answer);
     }
     return rc;
@@ -102,7 +103,7 @@ static int await(struct asking *a, struct switched *out)
 
 /* Checks that a node has enough free memory. Otherwise the VM would stop at the primary site, but could
  * not start here. */
-static int check_room(struct cli *c, const char *name, int64_t needs_mib)
+static int check_free_memory(struct cli *c, const char *name, int64_t needs_mib)
 {
     struct json_object *result = NULL, *nodes;
     int64_t most = 0;
@@ -144,17 +145,17 @@ int switch_check(struct cli *c, struct json_object *replica)
         rc = cli_fail(c, &err, "cannot fail over VM '%s' from site '%s'", out_text(replica, "vm"),
                       out_text(replica, "site"));
     }
-    return rc != 0 ? rc : check_room(c, out_text(replica, "vm"), out_int(answer, "memory_mib"));
+    return rc != 0 ? rc : check_free_memory(c, out_text(replica, "vm"), out_int(answer, "memory_mib"));
 }
 
-int switch_ask(struct cli *c, struct json_object *replica, struct switched *out)
+int switch_request_vm(struct cli *c, struct json_object *replica, struct switch_handover *out)
 {
-    struct asking a = {.c = c, .name = out_text(replica, "vm"), .site = out_text(replica, "site")};
+    struct handover_request a = {.c = c, .name = out_text(replica, "vm"), .site = out_text(replica, "site")};
     AUTO_JSON struct json_object *answer = NULL;
     struct err err = ERR_INIT;
     int rc;
 
-    *out = (struct switched){0, true, 0};
+    *out = (struct switch_handover){0, true, 0};
     a.request = client_args("folder", out_text(replica, "folder"), NULL);
     put_bool(a.request, "memory", cli_flag(c, "live"));
     put_bool(a.request, "precopy", cli_flag(c, "pre-copy"));
@@ -165,7 +166,7 @@ int switch_ask(struct cli *c, struct json_object *replica, struct switched *out)
     } else {
         put_json(a.request, "wish", json_object_get(out_get(answer, "wish")));
         cli_note(c, "%s: requesting the handover from site '%s'", a.name, a.site);
-        rc = await(&a, out);
+        rc = await_handover(&a, out);
         if (out->wish == 0) {
             switch_end(c, replica, false);
         }
@@ -191,7 +192,7 @@ void switch_end(struct cli *c, struct json_object *replica, bool taken)
 /* ---- reverse replication ---- */
 
 /* Whether this cluster can send replicas to the site. */
-static bool is_open(struct cli *c, const char *site)
+static bool can_send_to_site(struct cli *c, const char *site)
 {
     struct json_object *result = NULL, *sites;
     struct err err = ERR_INIT;
@@ -215,7 +216,7 @@ void switch_reverse(struct cli *c, struct json_object *replica)
     struct json_object *args, *result = NULL;
     struct err err = ERR_INIT;
 
-    if (!is_open(c, site)) {
+    if (!can_send_to_site(c, site)) {
         cli_note(c,
                  "%s: the VM is not replicated back, because site '%s' does not accept replicas from this "
                  "site. At that site, run: clusterctl site accept NAME --volume VOLUME. At this site, run "

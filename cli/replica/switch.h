@@ -9,8 +9,8 @@
 
 #include "cli.h"
 
-/* The result of a handover. In the functions below, `replica` is an entry from replicas_look(). */
-struct switched {
+/* The result of a handover. In the functions below, `replica` is an entry from replicas_read_volumes(). */
+struct switch_handover {
     int64_t wish;     /* ID of the granted request; 0 if the primary site did not respond */
     bool ran;         /* the VM was running before the handover */
     int64_t still_ms; /* live: when the VM was paused (ms since 1970); 0 if it must boot */
@@ -20,7 +20,7 @@ struct switched {
 int switch_check(struct cli *c, struct json_object *replica);
 /* Requests the VM and waits for the handover. Returns 0, or the code of the printed error; the VM then
  * stays at its site. */
-int switch_ask(struct cli *c, struct json_object *replica, struct switched *out);
+int switch_request_vm(struct cli *c, struct json_object *replica, struct switch_handover *out);
 /* Closes the request: the VM now belongs to this site, or, if `taken` is false, the primary site may start
  * it again. */
 void switch_end(struct cli *c, struct json_object *replica, bool taken);

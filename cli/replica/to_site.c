@@ -10,20 +10,20 @@
 #include "received.h"
 #include "replica_runner.h"
 
-#define LOOK_MS        1000
+#define POLL_MS        1000
 #define OUTCOME_MS     120000
 #define HANDOVER_S     5            /* seconds to send the last changes and start the VM at the other site */
 #define LOAD_RATE      (500u << 20) /* assumed bytes per second for loading the memory at that site */
-#define NOTHING_TO_ASK 2            /* result of judge(): a dry run for a VM without a replica */
+#define NOTHING_TO_ASK 2 /* result of check_replica_ready(): a dry run for a VM without a replica */
 
 /* A VM that is being migrated to another site. */
-struct leaver {
+struct site_move {
     struct cli *c;
     const char *name, *site;
     char uuid[40], said[100];
 };
 
-static struct json_object *show(const struct leaver *l)
+static struct json_object *fetch_vm(const struct site_move *l)
 {
     struct json_object *vm = NULL;
 
@@ -31,7 +31,7 @@ static struct json_object *show(const struct leaver *l)
                                                                                                     : NULL;
 }
 
-static int add_replica(const struct leaver *l)
+static int add_replica(const struct site_move *l)
 {
     struct json_object *args = client_args("vm", l->name, "site", l->site, NULL), *result = NULL;
     int rc;
@@ -49,19 +49,19 @@ static int add_replica(const struct leaver *l)
 }
 
 /* Reads the replica's statistics into its member "figures", and returns that member (borrowed). */
-static struct json_object *figures_of(struct json_object *replica)
+static struct json_object *read_statistics(struct json_object *replica)
 {
     AUTO_JSON struct json_object *list = json_object_new_array();
 
     append_json(list, json_object_get(replica));
-    json_object_put(replicas_look(list, NULL));
+    json_object_put(replicas_read_volumes(list, NULL));
     return out_get(replica, "figures");
 }
 
 /* Prints the progress of the initial copy if it has changed. */
-static void tell(struct leaver *l, struct json_object *replica)
+static void print_copy_progress(struct site_move *l, struct json_object *replica)
 {
-    struct json_object *figures = figures_of(replica);
+    struct json_object *figures = read_statistics(replica);
     int64_t all = out_int(figures, "copy_bytes");
     char text[100] = "";
 
@@ -76,7 +76,7 @@ static void tell(struct leaver *l, struct json_object *replica)
     }
 }
 
-static void tell_live_time(const struct leaver *l, int64_t memory, int64_t rate)
+static void print_live_downtime(const struct site_move *l, int64_t memory, int64_t rate)
 {
     cli_note(l->c,
              "%s: estimated downtime %.0f s: about %d s for the handover, and the rest for site '%s' to load "
@@ -92,10 +92,11 @@ static void tell_live_time(const struct leaver *l, int64_t memory, int64_t rate)
 }
 
 /* Prints the estimated downtime. Only the memory has to be transferred while the VM is paused. */
-static void tell_time(const struct leaver *l, struct json_object *vm)
+static void print_downtime(const struct site_move *l, struct json_object *vm)
 {
     int64_t memory = out_int(vm, "memory_mib") << 20;
-    int64_t rate = out_is_null(vm, "replica") ? 0 : out_int(figures_of(out_get(vm, "replica")), "line_rate");
+    int64_t rate =
+        out_is_null(vm, "replica") ? 0 : out_int(read_statistics(out_get(vm, "replica")), "line_rate");
 
     if (out_is_null(vm, "node")) {
         return; /* the VM is not running */
@@ -104,7 +105,7 @@ static void tell_time(const struct leaver *l, struct json_object *vm)
              cli_flag(l->c, "live") ? "live; the memory is sent while the VM runs"
                                     : "the VM is paused while its memory is sent; --live shortens the pause");
     if (cli_flag(l->c, "live")) {
-        tell_live_time(l, memory, rate);
+        print_live_downtime(l, memory, rate);
     } else if (rate > 0) {
         cli_note(
             l->c,
@@ -120,7 +121,7 @@ static void tell_time(const struct leaver *l, struct json_object *vm)
 
 /* Checks whether the VM's replica is ready, and creates it if it is missing. Returns 0 if it is ready, 1
  * if not yet, NOTHING_TO_ASK, or the code of the printed error. */
-static int judge(struct leaver *l, struct json_object *vm)
+static int check_replica_ready(struct site_move *l, struct json_object *vm)
 {
     struct json_object *replica = out_get(vm, "replica");
     const char *state = out_text(replica, "state");
@@ -131,7 +132,7 @@ static int judge(struct leaver *l, struct json_object *vm)
                  "%s: no replica at site '%s' yet; the disks would be copied first while the VM runs. "
                  "Whether that site can run the VM is checked only after the copy",
                  l->name, l->site);
-        tell_time(l, vm);
+        print_downtime(l, vm);
         return NOTHING_TO_ASK;
     }
     if (replica == NULL) {
@@ -153,32 +154,32 @@ static int judge(struct leaver *l, struct json_object *vm)
                           out_is_null(replica, "text") ? "" : out_text(replica, "text"));
     }
     if (strcmp(state, "new") == 0 || strcmp(state, "copying") == 0) {
-        tell(l, replica);
+        print_copy_progress(l, replica);
         return 1;
     }
     if (cli_flag(l->c, "dry-run")) {
-        tell_time(l, vm);
+        print_downtime(l, vm);
     }
     return 0;
 }
 
-static int wait_for_copy(struct leaver *l)
+static int wait_for_copy(struct site_move *l)
 {
     int rc = 1;
 
     while (rc == 1) {
-        AUTO_JSON struct json_object *vm = show(l);
+        AUTO_JSON struct json_object *vm = fetch_vm(l);
 
-        rc = vm != NULL ? judge(l, vm) : RC_NOT_FOUND;
+        rc = vm != NULL ? check_replica_ready(l, vm) : RC_NOT_FOUND;
         if (rc == 1) {
-            client_pause(l->c, LOOK_MS);
+            client_pause(l->c, POLL_MS);
         }
     }
     return rc;
 }
 
 /* Also returns false if the query fails. */
-static bool replica_state_is(const struct leaver *l, const char *state)
+static bool replica_state_is(const struct site_move *l, const char *state)
 {
     AUTO_JSON struct json_object *replica = NULL;
     struct err err = ERR_INIT;
@@ -192,19 +193,19 @@ static bool replica_state_is(const struct leaver *l, const char *state)
  * finishes the migration without this command (H1). Returns 0 and sets *result if that happened, otherwise
  * the code in `err`.
  */
-static int await_outcome(const struct leaver *l, struct json_object **result, struct err *err)
+static int await_outcome(const struct site_move *l, struct json_object **result, struct err *err)
 {
     int64_t until = client_now_ms() + OUTCOME_MS;
     bool leaving;
 
-    client_pause(l->c, LOOK_MS);
+    client_pause(l->c, POLL_MS);
     leaving = replica_state_is(l, "leaving");
     if (leaving) {
         cli_note(l->c, "%s: %s; waiting for site '%s' to report whether it has taken over the VM", l->name,
                  err->msg, l->site);
     }
     while (leaving && client_now_ms() < until) {
-        client_pause(l->c, LOOK_MS);
+        client_pause(l->c, POLL_MS);
         leaving = replica_state_is(l, "leaving");
     }
     if (leaving) {
@@ -223,7 +224,7 @@ static int await_outcome(const struct leaver *l, struct json_object **result, st
     return 0;
 }
 
-static int go(struct leaver *l, struct json_object *moved)
+static int run_site_migration(struct site_move *l, struct json_object *moved)
 {
     struct json_object *request = client_args("vm", l->name, "uuid", l->uuid, "site", l->site, "networks",
                                               cli_value(l->c, "network"), NULL),
@@ -235,7 +236,7 @@ static int go(struct leaver *l, struct json_object *moved)
     put_bool(request, "dry", cli_flag(l->c, "dry-run"));
     put_bool(request, "live", cli_flag(l->c, "live"));
     put_bool(request, "quiet", l->c->json || l->c->xml);
-    if (rc == 0 && shown_run(l->c, "go", request, NULL, &result, &err) != 0) {
+    if (rc == 0 && replica_runner_run(l->c, "go", request, NULL, &result, &err) != 0) {
         bool answered = cli_flag(l->c, "dry-run") || err.rc == RC_REFUSED || err.rc == RC_DENIED;
 
         if (answered || await_outcome(l, &result, &err) != 0) {
@@ -252,9 +253,9 @@ static int go(struct leaver *l, struct json_object *moved)
     return rc;
 }
 
-static int move(struct cli *c, const char *name, struct json_object *moved)
+static int move_one_vm(struct cli *c, const char *name, struct json_object *moved)
 {
-    struct leaver l = {.c = c, .name = name, .site = cli_value(c, "to-site")};
+    struct site_move l = {.c = c, .name = name, .site = cli_value(c, "to-site")};
     AUTO_JSON struct json_object *checked = NULL;
     struct err err = ERR_INIT;
     int rc;
@@ -264,7 +265,7 @@ static int move(struct cli *c, const char *name, struct json_object *moved)
         return cli_fail(c, &err, "cannot migrate VM '%s' to site '%s'", name, l.site);
     }
     rc = wait_for_copy(&l);
-    return rc == NOTHING_TO_ASK ? 0 : rc != 0 ? rc : go(&l, moved);
+    return rc == NOTHING_TO_ASK ? 0 : rc != 0 ? rc : run_site_migration(&l, moved);
 }
 
 /* Refuses options that belong to other kinds of migration. */
@@ -294,7 +295,7 @@ int to_site_move(struct cli *c)
     int rc = check_options(c), first = rc;
 
     for (unsigned i = 0; rc == 0 && i < c->args; i++) {
-        int one = move(c, c->arg[i], moved);
+        int one = move_one_vm(c, c->arg[i], moved);
 
         first = first != 0 ? first : one;
     }

@@ -30,7 +30,7 @@ int64_t client_now_ms(void)
 
 void client_rest(struct cli *c)
 {
-    call_rest(c->client);
+    call_disconnect(c->client);
 }
 
 void client_pause(struct cli *c, int ms)

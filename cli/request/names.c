@@ -89,7 +89,7 @@ static const struct {
     {"yes", "y"},
 };
 
-static bool is_theirs(size_t row, const char *word)
+static bool is_foreign_synonym(size_t row, const char *word)
 {
     struct cli_text copy = cli_format("%s", word);
 
@@ -110,7 +110,7 @@ const char *names_synonym(const char *word, const char *const *known, unsigned n
     }
     for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
         for (unsigned k = 0; k < n; k++) {
-            if (strcmp(known[k], synonyms[i].ours) == 0 && is_theirs(i, word)) {
+            if (strcmp(known[k], synonyms[i].ours) == 0 && is_foreign_synonym(i, word)) {
                 return known[k];
             }
         }
@@ -123,7 +123,7 @@ bool names_is_foreign(const char *word)
     bool foreign = strncasecmp(word, "un", 2) == 0; /* "unfence" is the opposite of "fence" */
 
     for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++) {
-        foreign = foreign || is_theirs(i, word);
+        foreign = foreign || is_foreign_synonym(i, word);
     }
     return foreign;
 }
@@ -141,7 +141,7 @@ static bool same_digits(const char *a, const char *b)
 
 /* Returns the existing name that the word probably means, or NULL. node4 is not treated as a typo of
  * node1, nor b of a, because a wrong suggestion could make an operator fence or stop the wrong object. */
-static const char *similar(struct json_object *names, const char *word)
+static const char *similar_name(struct json_object *names, const char *word)
 {
     const char **known = calloc(out_length(names) + 1, sizeof *known), *found;
     unsigned n = 0;
@@ -159,7 +159,8 @@ static const char *similar(struct json_object *names, const char *word)
 }
 
 /* Returns the command line with `--option name` in place of the misplaced word. */
-static struct cli_text corrected(const struct cli *c, const char *word, const char *option, const char *name)
+static struct cli_text corrected_command_line(const struct cli *c, const char *word, const char *option,
+                                              const char *name)
 {
     struct cli_text t = cli_format("clusterctl %s", c->command->name);
 
@@ -187,7 +188,7 @@ static struct cli_text named_by(struct cli *c, const struct command_arg *a, cons
 {
     bool has_names = source_of(a->type)->noun != NULL;
     AUTO_JSON struct json_object *names = has_names ? names_list(c, a->type, &(struct err)ERR_INIT) : NULL;
-    const char *name = similar(names, word);
+    const char *name = similar_name(names, word);
 
     return cli_format("%s", name != NULL && nearest_is_same(word, name) ? name : "");
 }
@@ -211,7 +212,7 @@ static bool suggest_option(struct cli *c, const char *word, struct err *err)
     {
         if (a->option != NULL && !cli_flag(c, a->option) && (name = named_by(c, a, word)).text[0] != '\0') {
             err_hint(err, "'%s' is a %s; use: %s", name.text, source_of(a->type)->noun,
-                     corrected(c, word, a->option, name.text).text);
+                     corrected_command_line(c, word, a->option, name.text).text);
             return true;
         }
     }
@@ -221,7 +222,7 @@ static bool suggest_option(struct cli *c, const char *word, struct err *err)
 static void suggest_name(struct cli *c, const struct command_arg *a, struct json_object *names,
                          const char *word, struct err *err)
 {
-    const char *name = similar(names, word);
+    const char *name = similar_name(names, word);
 
     if ((a->word == NULL || c->args < 2 || !suggest_option(c, word, err)) && name != NULL &&
         strcmp(name, word) != 0) {

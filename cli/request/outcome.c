@@ -41,7 +41,7 @@ bool outcome_needs_confirmation(struct json_object *op)
            image_needs_confirmation(out_text(op, "error"));
 }
 
-void outcome_judge(struct batch *b)
+void outcome_report_failures(struct batch *b)
 {
     for (size_t i = 0; i < json_object_array_length(b->ops); i++) {
         struct json_object *op = json_object_array_get_idx(b->ops, i);
@@ -91,7 +91,7 @@ void outcome_print(struct batch *b, bool several, struct json_object *extra)
     (void)output_document(b->c, document, NULL);
 }
 
-void outcome_begun(struct batch *b)
+void outcome_print_submitted(struct batch *b)
 {
     for (size_t i = 0; i < json_object_array_length(b->ops) && !b->quiet; i++) {
         struct json_object *op = json_object_array_get_idx(b->ops, i);
@@ -104,7 +104,7 @@ void outcome_begun(struct batch *b)
     }
 }
 
-void outcome_running(struct batch *b, char *out, size_t size)
+void outcome_running_ids(struct batch *b, char *out, size_t size)
 {
     size_t len = 0;
 

@@ -9,9 +9,9 @@
 #include "common/units.h"
 #include "output/output.h"
 
-#define BAR_WIDTH 30
-#define WAITS_MS  1500 /* shorter waits are not reported */
-#define TELL_MS   30000
+#define BAR_WIDTH         30
+#define WAITS_MS          1500 /* shorter waits are not reported */
+#define PRINT_INTERVAL_MS 30000
 
 bool progress_ended(struct json_object *op)
 {
@@ -69,7 +69,7 @@ void progress_describe(struct json_object *op, char *out, size_t size)
 
 /* Prints an operation's result. Adds the error only for a sub-operation, such as a drain's migration; a
  * top-level error is printed later. */
-static void say_end(struct json_object *op, const char *indent)
+static void print_result(struct json_object *op, const char *indent)
 {
     const char *state = out_text(op, "state");
     char what[256];
@@ -105,7 +105,7 @@ void progress_wipe(struct progress *p)
     }
 }
 
-static void draw(struct progress *p, struct json_object *op)
+static void draw_bar(struct progress *p, struct json_object *op)
 {
     char what[256], copied[128], bar[BAR_WIDTH + 1];
     double part = json_object_get_double(out_get(op, "progress"));
@@ -130,7 +130,7 @@ static void draw(struct progress *p, struct json_object *op)
 
 /* Whether the same error was already printed for an earlier attempt on this VM. Records the error
  * otherwise. */
-static bool fails_again(struct progress *p, struct json_object *op)
+static bool is_repeated_failure(struct progress *p, struct json_object *op)
 {
     char key[600];
 
@@ -146,7 +146,7 @@ static bool fails_again(struct progress *p, struct json_object *op)
 }
 
 /* Prints, once each, that an operation is running (unless there is a bar) and that it has finished. */
-static void say(struct progress *p, struct json_object *op, const char *indent)
+static void print_state_change(struct progress *p, struct json_object *op, const char *indent)
 {
     const char *id = out_text(op, "id");
     struct json_object *said = out_get(p->said, id);
@@ -157,8 +157,8 @@ static void say(struct progress *p, struct json_object *op, const char *indent)
     }
     if (progress_ended(op)) {
         progress_wipe(p);
-        if (indent[0] == '\0' || !fails_again(p, op)) {
-            say_end(op, indent);
+        if (indent[0] == '\0' || !is_repeated_failure(p, op)) {
+            print_result(op, indent);
         }
         put_bool(p->said, id, true);
     } else if (!p->bar && said == NULL && strcmp(out_text(op, "state"), "running") == 0) {
@@ -170,8 +170,8 @@ static void say(struct progress *p, struct json_object *op, const char *indent)
 }
 
 /* Prints a message once, and only after the condition has lasted for after_ms. */
-static void say_once(struct progress *p, const char *indent, const char *who, const char *what,
-                     const char *text, int64_t after_ms)
+static void print_once(struct progress *p, const char *indent, const char *who, const char *what,
+                       const char *text, int64_t after_ms)
 {
     int64_t now = client_now_ms(), since;
     char key[600];
@@ -188,18 +188,18 @@ static void say_once(struct progress *p, const char *indent, const char *who, co
     }
 }
 
-static void say_waits(struct progress *p, const char *indent, const char *who, const char *why)
+static void print_waiting(struct progress *p, const char *indent, const char *who, const char *why)
 {
-    say_once(p, indent, who, "waiting", why, WAITS_MS);
+    print_once(p, indent, who, "waiting", why, WAITS_MS);
 }
 
-void progress_say_busy(struct progress *p, const char *vm)
+void progress_report_busy(struct progress *p, const char *vm)
 {
-    say_waits(p, "", vm, "another operation on this VM is in progress");
+    print_waiting(p, "", vm, "another operation on this VM is in progress");
 }
 
 /* Prints the steps taken to make a live migration converge. */
-static void say_steps(struct progress *p, struct json_object *op, const char *indent)
+static void print_steps(struct progress *p, struct json_object *op, const char *indent)
 {
     struct json_object *list = out_get(op, "steps");
     const char *kind = out_text(op, "kind");
@@ -207,14 +207,14 @@ static void say_steps(struct progress *p, struct json_object *op, const char *in
     bool surprising = strcmp(kind, "quick-migrate") == 0 || strcmp(kind, "hand-over") == 0;
 
     for (size_t i = 0; i < out_length(list); i++) {
-        say_once(p, indent, out_text(op, "vm"), "step", text_at(list, i), 0);
+        print_once(p, indent, out_text(op, "vm"), "step", text_at(list, i), 0);
     }
     if (indent[0] == '\0' && surprising && !out_is_null(op, "why")) {
-        say_once(p, indent, out_text(op, "vm"), "note", out_text(op, "why"), 0);
+        print_once(p, indent, out_text(op, "vm"), "note", out_text(op, "why"), 0);
     }
 }
 
-static void say_blocked(struct progress *p, struct json_object *op)
+static void print_blocked(struct progress *p, struct json_object *op)
 {
     struct json_object *list = out_get(op, "blocked");
     bool stay =
@@ -223,61 +223,62 @@ static void say_blocked(struct progress *p, struct json_object *op)
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
-        say_once(p, "  ", out_text(o, "vm"), stay ? "skipped" : "waiting", out_text(o, "why"),
-                 stay ? 0 : WAITS_MS);
+        print_once(p, "  ", out_text(o, "vm"), stay ? "skipped" : "waiting", out_text(o, "why"),
+                   stay ? 0 : WAITS_MS);
     }
     if (!out_is_null(op, "waits") && !progress_is_update(op)) {
-        say_waits(p, "", out_text(op, out_is_null(op, "vm") ? "volume" : "vm"), out_text(op, "waits"));
+        print_waiting(p, "", out_text(op, out_is_null(op, "vm") ? "volume" : "vm"), out_text(op, "waits"));
     }
 }
 
 /* Prints hints for the VMs that a drain cannot move. After the drain has finished, prints them without
  * delay. */
-static void say_remedies(struct progress *p, struct json_object *op)
+static void print_hints(struct progress *p, struct json_object *op)
 {
     struct json_object *list = out_get(op, "remedies");
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *o = json_object_array_get_idx(list, i);
 
-        say_once(p, "  ", out_text(o, "vm"), "hint", out_text(o, "hint"), progress_ended(op) ? 0 : WAITS_MS);
+        print_once(p, "  ", out_text(o, "vm"), "hint", out_text(o, "hint"),
+                   progress_ended(op) ? 0 : WAITS_MS);
     }
 }
 
-static void say_update(struct progress *p, struct json_object *op)
+static void print_update_activity(struct progress *p, struct json_object *op)
 {
     const char *who = out_is_null(op, "node") ? "cluster" : out_text(op, "node");
 
     if (!out_is_null(op, "activity")) {
-        say_once(p, "", who, "step", out_text(op, "activity"), 0);
+        print_once(p, "", who, "step", out_text(op, "activity"), 0);
     }
     if (!out_is_null(op, "waits")) {
-        say_waits(p, "", who, out_text(op, "waits"));
+        print_waiting(p, "", who, out_text(op, "waits"));
     }
 }
 
-void progress_say(struct progress *p, struct json_object *op)
+void progress_report(struct progress *p, struct json_object *op)
 {
     struct json_object *parts = out_get(op, "operations");
 
     if (!progress_ended(op)) {
-        say(p, op, "");
+        print_state_change(p, op, "");
     }
-    say_steps(p, op, "");
+    print_steps(p, op, "");
     for (size_t i = 0; i < out_length(parts); i++) {
-        say_steps(p, json_object_array_get_idx(parts, i), "  ");
-        say(p, json_object_array_get_idx(parts, i), "  ");
+        print_steps(p, json_object_array_get_idx(parts, i), "  ");
+        print_state_change(p, json_object_array_get_idx(parts, i), "  ");
     }
     if (progress_is_update(op)) {
-        say_update(p, op);
+        print_update_activity(p, op);
     }
-    say_blocked(p, op);
-    say_remedies(p, op);
-    say(p, op, "");
+    print_blocked(p, op);
+    print_hints(p, op);
+    print_state_change(p, op, "");
 }
 
 /* Returns the operation to draw: the first running sub-operation, or else `op` itself. */
-static struct json_object *to_draw(struct json_object *op)
+static struct json_object *operation_to_draw(struct json_object *op)
 {
     struct json_object *parts = out_get(op, "operations");
 
@@ -292,13 +293,13 @@ static struct json_object *to_draw(struct json_object *op)
 }
 
 /* Without a bar, periodically prints a line with the progress of a long copy. */
-static void tell_copied(struct progress *p, struct json_object *op)
+static void print_copy_progress(struct progress *p, struct json_object *op)
 {
     int64_t now = client_now_ms();
     char what[256], copied[128];
 
     p->told_ms = p->told_ms == 0 ? now : p->told_ms;
-    if (!p->quiet && now - p->told_ms >= TELL_MS && progress_copied(op, copied)[0] != '\0') {
+    if (!p->quiet && now - p->told_ms >= PRINT_INTERVAL_MS && progress_copied(op, copied)[0] != '\0') {
         progress_describe(op, what, sizeof what);
         printf("%s: %s\n", what, copied);
         (void)fflush(stdout);
@@ -309,8 +310,8 @@ static void tell_copied(struct progress *p, struct json_object *op)
 void progress_draw(struct progress *p, struct json_object *op)
 {
     if (p->bar) {
-        draw(p, to_draw(op));
+        draw_bar(p, operation_to_draw(op));
     } else {
-        tell_copied(p, to_draw(op));
+        print_copy_progress(p, operation_to_draw(op));
     }
 }

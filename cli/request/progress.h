@@ -22,9 +22,9 @@ struct progress {
 void progress_init(struct progress *p, bool quiet);
 void progress_fini(struct progress *p);
 /* Prints any news about an operation and its sub-operations, including what they wait for. */
-void progress_say(struct progress *p, struct json_object *op);
+void progress_report(struct progress *p, struct json_object *op);
 /* Prints that a request is waiting because the VM has another operation in progress. */
-void progress_say_busy(struct progress *p, const char *vm);
+void progress_report_busy(struct progress *p, const char *vm);
 /* Draws the bar for an operation, or for its running sub-operation. progress_wipe() erases the bar. */
 void progress_draw(struct progress *p, struct json_object *op);
 void progress_wipe(struct progress *p);

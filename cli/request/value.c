@@ -16,7 +16,7 @@
 
 /* ---- spelling ---- */
 
-static void lower(char *text)
+static void to_lowercase(char *text)
 {
     for (; *text != '\0'; text++) {
         *text = (char)tolower((unsigned char)*text);
@@ -55,11 +55,11 @@ bool value_normalize(const struct command_arg *a, char *text)
     if (a->choices != NULL && !command_choice(a, text)) {
         struct cli_text small = cli_format("%s", text);
 
-        lower(small.text);
+        to_lowercase(small.text);
         if (len >= sizeof small.text || !command_choice(a, small.text)) {
             return false;
         }
-        lower(text);
+        to_lowercase(text);
     }
     return true;
 }
@@ -165,7 +165,7 @@ void value_put_setting(const struct command *command, struct json_object *pairs,
     unsigned n;
     const struct option_row *rows = help_keys(command, &n);
 
-    lower(key);
+    to_lowercase(key);
     for (char *dash = strchr(key, '-'); dash != NULL; dash = strchr(dash, '-')) {
         *dash = '_';
     }

@@ -23,7 +23,7 @@
 #define SENT_MAX        64    /* requests between polls; the daemon keeps only 256 finished operations */
 #define GROUPS_PAUSE_MS 30000
 #define SENT_IN_A_ROW   8  /* requests sent before the daemon's main loop gets a turn */
-#define LOOKS_MAX       64 /* maximum number of unfinished operations to query per poll */
+#define POLLED_MAX      64 /* maximum number of unfinished operations to query per poll */
 
 static volatile sig_atomic_t interrupted;
 
@@ -70,7 +70,7 @@ void batch_init(struct batch *b, struct cli *c, const char *verb)
 }
 
 /* Closes the extra connections, because clusterd accepts only a limited number of clients. */
-static void close_lines(struct watch *w)
+static void close_connections(struct watch *w)
 {
     for (unsigned i = 0; i < BATCH_GROUP_MAX; i++) {
         call_free(STEAL(w->line[i]));
@@ -79,7 +79,7 @@ static void close_lines(struct watch *w)
 
 void batch_fini(struct batch *b)
 {
-    close_lines(b->watch);
+    close_connections(b->watch);
     json_object_put(b->watch->along);
     json_object_put(b->adapted);
     (void)sigaction(SIGINT, &b->watch->old, NULL);
@@ -106,8 +106,8 @@ void batch_add(struct batch *b, const char *name, struct json_object *op)
 
 /* Sends a query. While the daemon has been unreachable for less than LOST_MAX_MS, returns 0 without a
  * result, because the daemon may be restarting. */
-static int ask(struct watch *w, const char *command, struct json_object *args, struct json_object **result,
-               struct err *err)
+static int query_with_grace(struct watch *w, const char *command, struct json_object *args,
+                            struct json_object **result, struct err *err)
 {
     int rc = client_call(w->b->c, command, args, result, err);
 
@@ -120,7 +120,7 @@ static int ask(struct watch *w, const char *command, struct json_object *args, s
 }
 
 /* Whether the VM is in the state that this operation would leave it in if successful. */
-static bool is_outcome(struct json_object *op, struct json_object *vm)
+static bool vm_matches_outcome(struct json_object *op, struct json_object *vm)
 {
     const char *kind = out_text(op, "kind"), *state = out_text(vm, "state");
 
@@ -138,15 +138,16 @@ static bool is_outcome(struct json_object *op, struct json_object *vm)
 
 /* Infers an operation's result from its VM's state. This is needed when so many later operations have
  * finished that the daemon has dropped this one. */
-static int judge_forgotten(struct watch *w, struct json_object *op, struct err *err)
+static int infer_dropped_result(struct watch *w, struct json_object *op, struct err *err)
 {
     struct json_object *vm = NULL;
     char now[32], why[128];
     time_t t = time(NULL);
     struct tm tm;
     bool done;
-    int rc =
-        out_is_null(op, "vm") ? 0 : ask(w, "vm show", client_args("vm", out_text(op, "vm"), NULL), &vm, err);
+    int rc = out_is_null(op, "vm")
+                 ? 0
+                 : query_with_grace(w, "vm show", client_args("vm", out_text(op, "vm"), NULL), &vm, err);
 
     if (rc != 0 && rc != RC_NOT_FOUND) {
         return rc;
@@ -154,7 +155,7 @@ static int judge_forgotten(struct watch *w, struct json_object *op, struct err *
     if (w->lost_ms != 0) {
         return 0; /* the next poll retries */
     }
-    done = vm != NULL ? is_outcome(op, vm) : strcmp(out_text(op, "kind"), "hand-over") == 0;
+    done = vm != NULL ? vm_matches_outcome(op, vm) : strcmp(out_text(op, "kind"), "hand-over") == 0;
     (void)snprintf(why, sizeof why,
                    "the result of the operation is unknown: clusterd keeps only the most recent operations, "
                    "and no longer has this one%s%s",
@@ -168,7 +169,7 @@ static int judge_forgotten(struct watch *w, struct json_object *op, struct err *
 }
 
 /* Fetches the current state of operation i. */
-static int refresh(struct watch *w, size_t i, struct err *err)
+static int refresh_operation(struct watch *w, size_t i, struct err *err)
 {
     struct json_object *op = json_object_array_get_idx(w->b->ops, i), *result = NULL;
     int rc;
@@ -176,9 +177,9 @@ static int refresh(struct watch *w, size_t i, struct err *err)
     if (progress_ended(op)) {
         return 0;
     }
-    rc = ask(w, "ops show", client_args("op", out_text(op, "id"), NULL), &result, err);
+    rc = query_with_grace(w, "ops show", client_args("op", out_text(op, "id"), NULL), &result, err);
     if (rc == RC_NOT_FOUND) {
-        return judge_forgotten(w, op, err);
+        return infer_dropped_result(w, op, err);
     }
     if (result != NULL && strcmp(out_text(op, "kind"), "node-remove") == 0) {
         /* Once the node is removed, the daemon knows only its number. */
@@ -193,7 +194,7 @@ static int refresh(struct watch *w, size_t i, struct err *err)
 /* Polls the operations once, and sets *running to the number that are unfinished. Stops after `most`
  * unfinished ones, and the next poll continues there, so that waiting for thousands of operations does not
  * overload the daemon. */
-static int look(struct watch *w, size_t most, unsigned *running, struct err *err)
+static int poll_operations(struct watch *w, size_t most, unsigned *running, struct err *err)
 {
     struct json_object *show = NULL;
     size_t n = json_object_array_length(w->b->ops), first = w->next;
@@ -209,12 +210,12 @@ static int look(struct watch *w, size_t most, unsigned *running, struct err *err
             w->next = i;
             break;
         }
-        rc = refresh(w, i, err);
+        rc = refresh_operation(w, i, err);
         if (rc != 0) {
             return rc;
         }
         op = json_object_array_get_idx(w->b->ops, i);
-        progress_say(&w->progress, op);
+        progress_report(&w->progress, op);
         if (!progress_ended(op)) {
             (*running)++;
             show = show ? show : op;
@@ -243,7 +244,7 @@ static struct json_object *index_of(struct json_object *list, const char *key)
 
 /* Collects finished operations while requests are still being sent, because the daemon may drop them
  * before the last request. */
-static void look_between(struct watch *w)
+static void collect_finished(struct watch *w)
 {
     struct json_object *args = json_object_new_object();
     AUTO_JSON struct json_object *result = NULL, *index = NULL;
@@ -260,13 +261,13 @@ static void look_between(struct watch *w)
 
         if (!progress_ended(op) && now != NULL && progress_ended(now)) {
             (void)json_object_array_put_idx(w->b->ops, i, json_object_get(now));
-            progress_say(&w->progress, now);
+            progress_report(&w->progress, now);
         }
         w->unfinished += now != NULL && !progress_ended(now);
     }
 }
 
-static bool can_ask(const struct batch *b)
+static bool can_confirm(const struct batch *b)
 {
     return b->c->yes || (!b->quiet && isatty(STDIN_FILENO) && isatty(STDERR_FILENO));
 }
@@ -277,7 +278,7 @@ static bool can_ask(const struct batch *b)
  */
 static bool confirm_restart(struct batch *b, const struct err *err)
 {
-    if (strncmp(err->hint, IPC_RESTART_HINT, strlen(IPC_RESTART_HINT)) != 0 || b->c->yes || !can_ask(b)) {
+    if (strncmp(err->hint, IPC_RESTART_HINT, strlen(IPC_RESTART_HINT)) != 0 || b->c->yes || !can_confirm(b)) {
         return false;
     }
     return cli_confirm(
@@ -324,7 +325,7 @@ static void count_sent(struct batch *b, unsigned n)
 
     w->sent += n;
     if (!b->c->no_wait && w->sent > SENT_MAX && w->sent > w->unfinished / 2 && out_length(b->ops) > 0) {
-        look_between(w);
+        collect_finished(w);
     }
 }
 
@@ -348,7 +349,7 @@ int batch_send(struct batch *b, const char *command, const char *name, struct js
 /* Sends a cheap query to wait for one iteration of the daemon's main loop. The daemon would otherwise
  * store a whole group, one fsync at a time, without reading the other nodes' messages, and could lose
  * quorum. */
-static void let_daemon_listen(struct cli *c)
+static void yield_to_daemon(struct cli *c)
 {
     AUTO_JSON struct json_object *ignored = NULL;
     struct err err = ERR_INIT;
@@ -366,7 +367,7 @@ static unsigned send_group(struct batch *b, struct batch_request *r, unsigned n,
             return i;
         }
         if ((i + 1) % SENT_IN_A_ROW == 0 && i + 1 < n) {
-            let_daemon_listen(b->c);
+            yield_to_daemon(b->c);
         }
     }
     return n;
@@ -396,7 +397,7 @@ unsigned batch_send_group(struct batch *b, struct batch_request *r, unsigned n)
         }
     }
     if (b->watch->groups_ms != 0) {
-        close_lines(b->watch);
+        close_connections(b->watch);
     }
     if (sent > 0) {
         return sent;
@@ -417,7 +418,7 @@ static int send_again(struct watch *w, struct err *err)
         return 0;
     }
     w->again_ms = client_now_ms() + AGAIN_MS;
-    rc = ask(w, "vm list", NULL, &result, err);
+    rc = query_with_grace(w, "vm list", NULL, &result, err);
     if (result == NULL) {
         return rc;
     }
@@ -435,7 +436,7 @@ static int send_again(struct watch *w, struct err *err)
             (void)send_one(b, get_text(entry, "command"), name, json_object_get(out_get(entry, "args")),
                            false);
         } else {
-            progress_say_busy(&w->progress, name);
+            progress_report_busy(&w->progress, name);
             append_json(b->later, json_object_get(entry));
         }
     }
@@ -447,7 +448,7 @@ static int send_again(struct watch *w, struct err *err)
 
 /* ---- waiting for completion ---- */
 
-static int detached(struct watch *w, const char *why)
+static int report_stopped_waiting(struct watch *w, const char *why)
 {
     struct batch *b = w->b;
     char ids[160];
@@ -459,7 +460,7 @@ static int detached(struct watch *w, const char *why)
                       why);
         outcome_error(b, out_text(json_object_array_get_idx(b->later, i), "name"), &err);
     }
-    outcome_running(b, ids, sizeof ids);
+    outcome_running_ids(b, ids, sizeof ids);
     (void)err_set(&err, RC_TIMED_OUT, "%s%s", why, ids[0] ? "; the operation continues" : "");
     if (ids[0] != '\0') {
         err_hint(&err, "clusterctl ops wait %s", ids);
@@ -482,7 +483,7 @@ static int pause_ms(const struct watch *w)
     return (int)(ms < POLL_MIN_MS ? POLL_MIN_MS : ms > POLL_MAX_MS ? POLL_MAX_MS : ms);
 }
 
-static int watch(struct watch *w)
+static int watch_operations(struct watch *w)
 {
     struct err err = ERR_INIT;
     unsigned running = 0;
@@ -492,7 +493,7 @@ static int watch(struct watch *w)
         bool last = interrupted || (w->deadline_ms >= 0 && client_now_ms() >= w->deadline_ms);
 
         rc = send_again(w, &err);
-        rc = rc != 0 ? rc : look(w, last ? SIZE_MAX : LOOKS_MAX, &running, &err);
+        rc = rc != 0 ? rc : poll_operations(w, last ? SIZE_MAX : POLLED_MAX, &running, &err);
         if (rc != 0) {
             progress_wipe(&w->progress);
             outcome_error(w->b, NULL, &err);
@@ -504,7 +505,7 @@ static int watch(struct watch *w)
         }
         if (last) {
             progress_wipe(&w->progress);
-            return detached(w, interrupted ? "interrupted" : "timed out waiting");
+            return report_stopped_waiting(w, interrupted ? "interrupted" : "timed out waiting");
         }
         client_pause(w->b->c, pause_ms(w));
     }
@@ -514,7 +515,7 @@ static int watch(struct watch *w)
  * start (D10). Returns true if any start was repeated. */
 static bool confirm_starts(struct batch *b)
 {
-    bool asks = can_ask(b), again = false;
+    bool asks = can_confirm(b), again = false;
 
     for (size_t i = 0; asks && !interrupted && i < json_object_array_length(b->ops); i++) {
         struct json_object *op = json_object_array_get_idx(b->ops, i), *args, *result = NULL;
@@ -545,19 +546,19 @@ int batch_finish(struct batch *b, bool several, struct json_object *extra)
 {
     struct watch *w = b->watch;
 
-    close_lines(w);
+    close_connections(w);
     w->begin_ms = client_now_ms();
     w->deadline_ms = b->c->timeout_ms < 0 ? -1 : w->begin_ms + b->c->timeout_ms;
     if (b->c->no_wait) {
-        outcome_begun(b);
+        outcome_print_submitted(b);
         if (b->cut) {
-            (void)detached(w, "interrupted");
+            (void)report_stopped_waiting(w, "interrupted");
         }
     } else if (json_object_array_length(b->ops) > 0 || out_length(b->later) > 0 || b->cut) {
-        if (watch(w) == 0 && confirm_starts(b)) {
-            (void)watch(w);
+        if (watch_operations(w) == 0 && confirm_starts(b)) {
+            (void)watch_operations(w);
         }
-        outcome_judge(b);
+        outcome_report_failures(b);
     }
     if (b->quiet) {
         outcome_print(b, several, extra);

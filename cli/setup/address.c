@@ -14,7 +14,8 @@
 #define POLL_MS 250
 
 /* Copies to `own` the host's own address in the subnet of `address`. */
-static int place(const char *address, const struct inspected *host, char own[SUBNET_ADDRESS], struct err *err)
+static int find_host_address(const char *address, const struct inspected *host, char own[SUBNET_ADDRESS],
+                             struct err *err)
 {
     struct json_object *facts = out_get(judge_facts(host, "membership"), "addresses");
     unsigned n = (unsigned)out_length(facts);
@@ -31,7 +32,7 @@ static int place(const char *address, const struct inspected *host, char own[SUB
         (void)snprintf(list[i].address, sizeof list[i].address, "%s", out_text(o, "address"));
         list[i].prefix = (unsigned)out_int(o, "prefix");
     }
-    found = cluster_address_place(address, host->host, list, n, err);
+    found = cluster_address_find_subnet(address, host->host, list, n, err);
     if (found != NULL) {
         memcpy(own, found->address, SUBNET_ADDRESS);
         rc = 0;
@@ -46,7 +47,7 @@ int setup_address_check(const char *given, struct inspection *in, struct err *er
     int rc = given != NULL ? cluster_address_parse(given, address, err) : 0;
 
     for (unsigned i = 0; i < in->hosts && rc == 0 && address[0] != '\0'; i++) {
-        rc = place(address, &in->host[i], i == 0 ? first : own, err);
+        rc = find_host_address(address, &in->host[i], i == 0 ? first : own, err);
         if (rc == 0 && strcmp(first, own) == 0) { /* such as libvirt's default network */
             rc = err_set(err, RC_REFUSED,
                          "%s is in a subnet that does not connect the hosts: '%s' and '%s' both have the "

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct json_object *membership(const struct inspection *in, unsigned i)
+static struct json_object *membership_facts(const struct inspection *in, unsigned i)
 {
     return judge_facts(&in->host[i], "membership");
 }
@@ -18,20 +18,20 @@ static struct json_object *membership(const struct inspection *in, unsigned i)
  * distribution's sample file. */
 static struct json_object *conf_of(const struct inspection *in, unsigned i)
 {
-    struct json_object *conf = out_get(membership(in, i), "corosync");
+    struct json_object *conf = out_get(membership_facts(in, i), "corosync");
 
     return conf == NULL || out_bool(conf, "free") ? NULL : conf;
 }
 
-static bool is_same(struct json_object *a, struct json_object *b, const char *key)
+static bool same_member_text(struct json_object *a, struct json_object *b, const char *key)
 {
     return !out_is_null(a, key) && !out_is_null(b, key) && strcmp(out_text(a, key), out_text(b, key)) == 0;
 }
 
-static void refuse(struct errs *all, int rc, const char *hint, const char *fmt, ...)
+static void add_error(struct errs *all, int rc, const char *hint, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
-static void refuse(struct errs *all, int rc, const char *hint, const char *fmt, ...)
+static void add_error(struct errs *all, int rc, const char *hint, const char *fmt, ...)
 {
     struct err *e = errs_next(all);
     char msg[sizeof e->msg];
@@ -47,29 +47,30 @@ static void refuse(struct errs *all, int rc, const char *hint, const char *fmt, 
 
 /* ---- names ---- */
 
-static void take_names(const struct inspection *in, struct setup_plan *plan, struct errs *all)
+static void read_host_names(const struct inspection *in, struct setup_plan *plan, struct errs *all)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         const char *name = out_text(judge_facts(&in->host[i], "system"), "name");
 
         (void)snprintf(plan->node[i].name, sizeof plan->node[i].name, "%s", name);
         if (!judge_is_node_name(name)) {
-            refuse(all, RC_BAD_INPUT,
-                   "set a host name of letters, digits, '.', '_' and '-': hostnamectl set-hostname NAME",
-                   "%s has the host name '%s', which is not a valid node name", in->host[i].host, name);
+            add_error(all, RC_BAD_INPUT,
+                      "set a host name of letters, digits, '.', '_' and '-': hostnamectl set-hostname NAME",
+                      "%s has the host name '%s', which is not a valid node name", in->host[i].host, name);
         }
         for (unsigned k = 0; k < i; k++) {
             if (strcmp(plan->node[k].name, name) == 0) {
-                refuse(all, RC_BAD_INPUT,
-                       "if you listed the same host twice, list it once; if one host is a clone, rename it: "
-                       "hostnamectl set-hostname NAME",
-                       "%s and %s have the same host name, '%s'", in->host[k].host, in->host[i].host, name);
+                add_error(
+                    all, RC_BAD_INPUT,
+                    "if you listed the same host twice, list it once; if one host is a clone, rename it: "
+                    "hostnamectl set-hostname NAME",
+                    "%s and %s have the same host name, '%s'", in->host[k].host, in->host[i].host, name);
             }
         }
     }
 }
 
-static struct setup_node *find(struct setup_plan *plan, const char *name)
+static struct setup_node *find_plan_node(struct setup_plan *plan, const char *name)
 {
     for (unsigned i = 0; i < plan->nodes; i++) {
         if (strcmp(plan->node[i].name, name) == 0) {
@@ -89,18 +90,19 @@ static void check_nodes(const struct inspection *in, unsigned i, struct setup_pl
     for (size_t k = 0; k < out_length(nodes); k++) {
         const char *name = out_text(json_object_array_get_idx(nodes, k), "name");
 
-        if (find(plan, name) == NULL) {
-            refuse(all, RC_REFUSED,
-                   "include all hosts of the existing cluster in the command, or choose a different name to "
-                   "create a new cluster",
-                   "cluster '%s' already exists on %s and also includes node '%s', which you did not list",
-                   plan->cluster, in->host[i].host, name);
+        if (find_plan_node(plan, name) == NULL) {
+            add_error(
+                all, RC_REFUSED,
+                "include all hosts of the existing cluster in the command, or choose a different name to "
+                "create a new cluster",
+                "cluster '%s' already exists on %s and also includes node '%s', which you did not list",
+                plan->cluster, in->host[i].host, name);
         }
     }
 }
 
 /* Returns the hint for a host that belongs to another cluster. */
-static const char *way_out(struct json_object *membership, bool here)
+static const char *other_cluster_hint(struct json_object *membership, bool here)
 {
     struct json_object *nodes = out_get(out_get(membership, "corosync"), "nodes");
 
@@ -123,30 +125,32 @@ static void check_host(const struct inspection *in, unsigned i, unsigned here, s
                        struct errs *all)
 {
     const char *host = in->host[i].host;
-    struct json_object *own = membership(in, i), *mine = membership(in, here), *conf = conf_of(in, i);
+    struct json_object *own = membership_facts(in, i), *mine = membership_facts(in, here),
+                       *conf = conf_of(in, i);
     /* After an interrupted setup, the cluster can form between the inspections of this host and the other. */
-    bool formed_meanwhile = conf != NULL && is_same(own, mine, "key") && out_is_null(mine, "journal");
+    bool formed_meanwhile =
+        conf != NULL && same_member_text(own, mine, "key") && out_is_null(mine, "journal");
 
     if (conf != NULL && strcmp(out_text(conf, "cluster"), plan->cluster) != 0) {
-        refuse(all, RC_REFUSED, way_out(own, i == here), "%s already belongs to cluster '%s'", host,
-               out_text(conf, "cluster"));
+        add_error(all, RC_REFUSED, other_cluster_hint(own, i == here), "%s already belongs to cluster '%s'",
+                  host, out_text(conf, "cluster"));
     } else if (conf != NULL && i != here && conf_of(in, here) == NULL) {
-        refuse(all, RC_REFUSED,
-               "repeat this command on that host; the setup continues where it was interrupted",
-               "an earlier setup of cluster '%s' was started on %s, and must be continued there because that "
-               "host has the corosync key",
-               plan->cluster, host);
-    } else if (conf != NULL && i != here && !out_is_null(own, "key") && !is_same(own, mine, "key")) {
-        refuse(all, RC_REFUSED,
-               "omit that host, or first remove it from its current cluster: clusterctl node remove NODE",
-               "%s belongs to a different cluster that is also named '%s' (its corosync key differs)", host,
-               plan->cluster);
+        add_error(
+            all, RC_REFUSED, "repeat this command on that host; the setup continues where it was interrupted",
+            "an earlier setup of cluster '%s' was started on %s, and must be continued there because that "
+            "host has the corosync key",
+            plan->cluster, host);
+    } else if (conf != NULL && i != here && !out_is_null(own, "key") && !same_member_text(own, mine, "key")) {
+        add_error(all, RC_REFUSED,
+                  "omit that host, or first remove it from its current cluster: clusterctl node remove NODE",
+                  "%s belongs to a different cluster that is also named '%s' (its corosync key differs)",
+                  host, plan->cluster);
     } else if (!out_is_null(own, "journal") && !(i == here && conf != NULL) && !formed_meanwhile &&
-               !is_same(own, mine, "journal")) {
-        refuse(all, RC_REFUSED,
-               "if that cluster's data is no longer needed, stop clusterd on that host (systemctl stop "
-               "clusterd) and move /var/lib/clusterd/clusterd.* elsewhere",
-               "%s still holds the journal (stored cluster state) of another cluster", host);
+               !same_member_text(own, mine, "journal")) {
+        add_error(all, RC_REFUSED,
+                  "if that cluster's data is no longer needed, stop clusterd on that host (systemctl stop "
+                  "clusterd) and move /var/lib/clusterd/clusterd.* elsewhere",
+                  "%s still holds the journal (stored cluster state) of another cluster", host);
     } else if (conf != NULL && i == here) { /* the other members have the same file */
         check_nodes(in, i, plan, all);
     }
@@ -155,7 +159,7 @@ static void check_host(const struct inspection *in, unsigned i, unsigned here, s
 /* ---- existing configuration ---- */
 
 /* Copies a node's ID and addresses from an existing corosync.conf. Returns the number of links. */
-static unsigned take_node(struct json_object *from, struct setup_node *n)
+static unsigned read_node_config(struct json_object *from, struct setup_node *n)
 {
     struct json_object *list = out_get(from, "addresses");
     unsigned links = 0;
@@ -167,59 +171,60 @@ static unsigned take_node(struct json_object *from, struct setup_node *n)
     return links;
 }
 
-static void take_existing(const struct inspection *in, unsigned here, struct setup_plan *plan,
-                          struct errs *all)
+static void read_existing_nodes(const struct inspection *in, unsigned here, struct setup_plan *plan,
+                                struct errs *all)
 {
     struct json_object *nodes = out_get(conf_of(in, here), "nodes");
 
     for (size_t k = 0; k < out_length(nodes); k++) {
         struct json_object *from = json_object_array_get_idx(nodes, k);
-        struct setup_node *n = find(plan, out_text(from, "name"));
+        struct setup_node *n = find_plan_node(plan, out_text(from, "name"));
 
         if (n != NULL) {
-            plan->links = take_node(from, n);
+            plan->links = read_node_config(from, n);
         }
     }
     for (unsigned i = 0; i < plan->nodes; i++) {
         if (plan->node[i].id == 0) {
-            refuse(all, RC_REFUSED, "omit that host, then add it afterwards: clusterctl cluster join HOST",
-                   "cluster '%s' already exists, and %s is not one of its nodes", plan->cluster,
-                   in->host[i].host);
+            add_error(all, RC_REFUSED, "omit that host, then add it afterwards: clusterctl cluster join HOST",
+                      "cluster '%s' already exists, and %s is not one of its nodes", plan->cluster,
+                      in->host[i].host);
         }
     }
 }
 
-static void take_state(const struct inspection *in, unsigned here, struct setup_plan *plan)
+static void read_host_states(const struct inspection *in, unsigned here, struct setup_plan *plan)
 {
-    struct json_object *mine = membership(in, here);
+    struct json_object *mine = membership_facts(in, here);
 
     plan->exists = conf_of(in, here) != NULL && !out_is_null(mine, "key");
     plan->has_ca =
         strcmp(out_text(mine, "ca_cluster"), plan->cluster) == 0; /* ignore an earlier cluster's CA */
     plan->empty = true;
     for (unsigned i = 0; i < plan->nodes; i++) {
-        struct json_object *own = membership(in, i);
+        struct json_object *own = membership_facts(in, i);
 
         plan->empty = plan->empty && out_is_null(own, "journal");
         plan->two = plan->two || out_bool(own, "other_ca");
-        plan->node[i].member = plan->exists && conf_of(in, i) != NULL && is_same(own, mine, "key");
-        plan->node[i].certified = plan->has_ca && is_same(own, mine, "ca") && out_bool(own, "certificate");
+        plan->node[i].member = plan->exists && conf_of(in, i) != NULL && same_member_text(own, mine, "key");
+        plan->node[i].certified =
+            plan->has_ca && same_member_text(own, mine, "ca") && out_bool(own, "certificate");
     }
 }
 
 /* Refuses a host that has not reported both its name and its cluster membership. */
-static void check_answer(const struct inspection *in, unsigned i, struct errs *all)
+static void check_host_replied(const struct inspection *in, unsigned i, struct errs *all)
 {
     const struct err *why = &in->host[i].err;
-    bool belongs = membership(in, i) != NULL, is_called = judge_facts(&in->host[i], "system") != NULL;
+    bool belongs = membership_facts(in, i) != NULL, is_called = judge_facts(&in->host[i], "system") != NULL;
 
     if (why->rc != 0 && !(belongs && is_called)) {
-        refuse(all, why->rc, why->hint, "%s", why->msg);
+        add_error(all, why->rc, why->hint, "%s", why->msg);
     } else if (!belongs || !is_called) {
-        refuse(all, RC_FAILED,
-               "check whether the host is overloaded or its disk hangs, then repeat the command",
-               "timed out waiting for %s to report its %s", in->host[i].host,
-               belongs ? "host name" : "cluster membership");
+        add_error(all, RC_FAILED,
+                  "check whether the host is overloaded or its disk hangs, then repeat the command",
+                  "timed out waiting for %s to report its %s", in->host[i].host,
+                  belongs ? "host name" : "cluster membership");
     }
 }
 
@@ -229,28 +234,28 @@ int setup_decide(const char *cluster, const char *networks, const struct inspect
     *plan = (struct setup_plan){.nodes = in->hosts <= SETUP_NODES ? in->hosts : 0};
     (void)snprintf(plan->cluster, sizeof plan->cluster, "%s", cluster);
     if (!name_valid(cluster)) {
-        refuse(all, RC_BAD_INPUT, "use only letters, digits, '.', '_' and '-'",
-               "'%s' is not a valid cluster name", cluster);
+        add_error(all, RC_BAD_INPUT, "use only letters, digits, '.', '_' and '-'",
+                  "'%s' is not a valid cluster name", cluster);
     }
     if (plan->nodes == 0) {
-        refuse(all, RC_BAD_INPUT, "", "a cluster must have 1 to %d hosts", SETUP_NODES);
+        add_error(all, RC_BAD_INPUT, "", "a cluster must have 1 to %d hosts", SETUP_NODES);
         return all->v[0].rc;
     }
     for (unsigned i = 0; i < in->hosts; i++) {
         plan->node[i].host = in->host[i].host;
         plan->node[i].here = i == here;
-        check_answer(in, i, all);
+        check_host_replied(in, i, all);
     }
     if (all->n > 0) {
         return all->v[0].rc;
     }
-    take_names(in, plan, all);
+    read_host_names(in, plan, all);
     for (unsigned i = 0, misnamed = all->n; i < in->hosts && misnamed == 0; i++) {
         check_host(in, i, here, plan, all);
     }
-    take_state(in, here, plan);
+    read_host_states(in, here, plan);
     if (all->n == 0 && conf_of(in, here) != NULL) {
-        take_existing(in, here, plan, all);
+        read_existing_nodes(in, here, plan, all);
     } else if (all->n == 0) {
         (void)errs_keep(all, setup_links(plan, networks, in, here, errs_next(all)));
         for (unsigned i = 0; i < plan->nodes; i++) {
@@ -260,7 +265,7 @@ int setup_decide(const char *cluster, const char *networks, const struct inspect
     return all->n > 0 ? all->v[0].rc : 0;
 }
 
-bool setup_renew(struct setup_plan *plan)
+bool setup_renew_ca(struct setup_plan *plan)
 {
     plan->renews = plan->nodes > 0;
     for (unsigned i = 0; i < plan->nodes; i++) {
@@ -275,7 +280,7 @@ bool setup_renew(struct setup_plan *plan)
 
 /* ---- adding a host ---- */
 
-static void take_nodes(const struct inspection *in, struct setup_plan *plan)
+static void read_cluster_nodes(const struct inspection *in, struct setup_plan *plan)
 {
     struct json_object *nodes = out_get(conf_of(in, 0), "nodes");
     const char *here = judge_text(judge_facts(&in->host[0], "system"), "name");
@@ -285,7 +290,7 @@ static void take_nodes(const struct inspection *in, struct setup_plan *plan)
         struct setup_node *n = &plan->node[plan->nodes++];
 
         (void)snprintf(n->name, sizeof n->name, "%s", out_text(from, "name"));
-        plan->links = take_node(from, n);
+        plan->links = read_node_config(from, n);
         n->host = n->name;
         n->here = strcmp(n->name, here) == 0;
         n->member = true;
@@ -293,18 +298,18 @@ static void take_nodes(const struct inspection *in, struct setup_plan *plan)
 }
 
 /* Makes the new host the plan's last node, even if the cluster already knows it from an interrupted join. */
-static void take_new(const struct inspection *in, struct setup_plan *plan, const char *address,
-                     struct errs *all)
+static void add_joining_node(const struct inspection *in, struct setup_plan *plan, const char *address,
+                             struct errs *all)
 {
     const char *name = out_text(judge_facts(&in->host[1], "system"), "name");
-    struct setup_node *known = find(plan, name), *last, new = {.id = 0}, *here;
+    struct setup_node *known = find_plan_node(plan, name), *last, new = {.id = 0}, *here;
 
     if (known != NULL) {
         new = *known;
         *known = plan->node[--plan->nodes];
     }
     if (plan->nodes == SETUP_NODES) {
-        refuse(all, RC_REFUSED, "", "the cluster already has the maximum of %d nodes", SETUP_NODES);
+        add_error(all, RC_REFUSED, "", "the cluster already has the maximum of %d nodes", SETUP_NODES);
         return;
     }
     last = &plan->node[plan->nodes++];
@@ -312,14 +317,14 @@ static void take_new(const struct inspection *in, struct setup_plan *plan, const
     (void)snprintf(last->name, sizeof last->name, "%s", name);
     last->host = in->host[1].host;
     last->certified = !plan->has_ca; /* without a CA, no certificate is needed */
-    here = find(plan, out_text(judge_facts(&in->host[0], "system"), "name"));
+    here = find_plan_node(plan, out_text(judge_facts(&in->host[0], "system"), "name"));
     if (!judge_is_node_name(name) || here == last) {
-        refuse(all, RC_BAD_INPUT, "give the host a valid, unique name: hostnamectl set-hostname NAME",
-               "the host name of %s, '%s', %s", in->host[1].host, name,
-               here == last ? "is already in use by this host" : "is not a valid node name");
+        add_error(all, RC_BAD_INPUT, "give the host a valid, unique name: hostnamectl set-hostname NAME",
+                  "the host name of %s, '%s', %s", in->host[1].host, name,
+                  here == last ? "is already in use by this host" : "is not a valid node name");
     } else if (here == NULL) {
-        refuse(all, RC_BAD_INPUT, "run the command on a node whose host name matches its node name",
-               "this host's name is not in the node list of corosync.conf");
+        add_error(all, RC_BAD_INPUT, "run the command on a node whose host name matches its node name",
+                  "this host's name is not in the node list of corosync.conf");
     } else if (known == NULL) {
         (void)errs_keep(all, setup_links_join(plan, address, in, here, errs_next(all)));
     }
@@ -330,19 +335,19 @@ int setup_decide_join(const char *address, const struct inspection *in, struct s
 {
     *plan = (struct setup_plan){.exists = true};
     for (unsigned i = 0; i < 2; i++) {
-        check_answer(in, i, all);
+        check_host_replied(in, i, all);
     }
     if (all->n == 0 && conf_of(in, 0) == NULL) {
-        refuse(all, RC_REFUSED, "create a cluster first: clusterctl cluster setup NAME HOST…",
-               "this host does not belong to a cluster");
+        add_error(all, RC_REFUSED, "create a cluster first: clusterctl cluster setup NAME HOST…",
+                  "this host does not belong to a cluster");
     }
     if (all->n > 0) {
         return all->v[0].rc;
     }
     (void)snprintf(plan->cluster, sizeof plan->cluster, "%s", out_text(conf_of(in, 0), "cluster"));
-    plan->has_ca = strcmp(out_text(membership(in, 0), "ca_cluster"), plan->cluster) == 0;
-    take_nodes(in, plan);
-    take_new(in, plan, address, all);
+    plan->has_ca = strcmp(out_text(membership_facts(in, 0), "ca_cluster"), plan->cluster) == 0;
+    read_cluster_nodes(in, plan);
+    add_joining_node(in, plan, address, all);
     if (all->n == 0) {
         check_host(in, 1, 0, plan, all);
     }
@@ -351,9 +356,9 @@ int setup_decide_join(const char *address, const struct inspection *in, struct s
 
 /* ---- corosync.conf ---- */
 
-static void put(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void append_format(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-static void put(struct buf *b, const char *fmt, ...)
+static void append_format(struct buf *b, const char *fmt, ...)
 {
     char line[512];
     va_list ap;
@@ -364,7 +369,7 @@ static void put(struct buf *b, const char *fmt, ...)
     buf_raw(b, line, strlen(line));
 }
 
-void setup_measure(struct setup_plan *plan, const struct inspection *in)
+void setup_measure_network(struct setup_plan *plan, const struct inspection *in)
 {
     AUTO_JSON struct json_object *addresses = json_object_new_array();
 
@@ -376,11 +381,12 @@ void setup_measure(struct setup_plan *plan, const struct inspection *in)
     plan->network = ring_measure(in, addresses);
 }
 
-void setup_conf(const struct setup_plan *plan, struct buf *out)
+void setup_corosync_conf(const struct setup_plan *plan, struct buf *out)
 {
     struct totem totem = totem_derive(plan->nodes, plan->links, &plan->network);
 
-    put(out,
+    append_format(
+        out,
         "# The same on all nodes. clusterd keeps the nodelist in step with the cluster's members.\n"
         "totem {\n  version: 2\n  cluster_name: %s\n  transport: knet\n"
         "  crypto_cipher: aes256\n  crypto_hash: sha256\n"
@@ -388,13 +394,14 @@ void setup_conf(const struct setup_plan *plan, struct buf *out)
         "  # derived from the measured network; to check these settings, run: clusterctl validate\n",
         plan->cluster);
     totem_write(&totem, plan->links, out);
-    put(out, "}\nquorum {\n  provider: corosync_votequorum\n}\nlogging {\n  to_syslog: yes\n}\nnodelist {\n");
+    append_format(
+        out, "}\nquorum {\n  provider: corosync_votequorum\n}\nlogging {\n  to_syslog: yes\n}\nnodelist {\n");
     for (unsigned i = 0; i < plan->nodes; i++) {
-        put(out, "  node {\n    name: %s\n    nodeid: %u\n", plan->node[i].name, plan->node[i].id);
+        append_format(out, "  node {\n    name: %s\n    nodeid: %u\n", plan->node[i].name, plan->node[i].id);
         for (unsigned k = 0; k < plan->links; k++) {
-            put(out, "    ring%u_addr: %s\n", k, plan->node[i].address[k]);
+            append_format(out, "    ring%u_addr: %s\n", k, plan->node[i].address[k]);
         }
-        put(out, "  }\n");
+        append_format(out, "  }\n");
     }
-    put(out, "}\n");
+    append_format(out, "}\n");
 }

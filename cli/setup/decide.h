@@ -27,12 +27,12 @@ struct setup_plan {
     char cluster[NAME_SIZE];
     bool exists; /* this host has a corosync.conf and key, which the others receive */
     bool has_ca; /* this host has the cluster's CA */
-    bool renews; /* the CA is being replaced: setup_renew() */
+    bool renews; /* the CA is being replaced: setup_renew_ca() */
     bool two;    /* some host still trusts two CAs from the last replacement */
     bool empty;  /* no host has a journal, so the cluster has never run */
     unsigned links, nodes;
     struct setup_node node[SETUP_NODES];
-    struct totem_network network; /* filled by setup_measure() */
+    struct totem_network network; /* filled by setup_measure_network() */
 };
 
 /*
@@ -49,7 +49,7 @@ int setup_decide(const char *cluster, const char *networks, const struct inspect
  * from the current CA, for example after an interrupted replacement. The plan then only issues the missing
  * certificates.
  */
-bool setup_renew(struct setup_plan *plan);
+bool setup_renew_ca(struct setup_plan *plan);
 
 /*
  * Like setup_decide(), to add host[1] to the cluster of host[0]. The new host becomes the plan's last
@@ -60,9 +60,9 @@ int setup_decide_join(const char *address, const struct inspection *in, struct s
                       struct errs *all);
 
 /* Fills plan->network from the probes of the plan's links. */
-void setup_measure(struct setup_plan *plan, const struct inspection *in);
+void setup_measure_network(struct setup_plan *plan, const struct inspection *in);
 
 /* Writes the corosync.conf of a new cluster. */
-void setup_conf(const struct setup_plan *plan, struct buf *out);
+void setup_corosync_conf(const struct setup_plan *plan, struct buf *out);
 
 #endif

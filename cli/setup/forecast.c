@@ -17,7 +17,7 @@
 
 /* Reads corosync's current timeouts. The validation's values are outdated, because corosync has since been
  * started or gained a node. */
-static void ask_corosync(struct forecast *f)
+static void read_corosync_timeouts(struct forecast *f)
 {
     AUTO_JSON struct json_object *request = json_tokener_parse("{\"topics\": [\"timing\"]}");
     struct asked here = {.host = "this host", .way = ASK_HERE, .request = request};
@@ -28,7 +28,7 @@ static void ask_corosync(struct forecast *f)
     json_object_put(here.result);
 }
 
-static void ask_fences(struct forecast *f, struct cli *c)
+static void measure_fence_devices(struct forecast *f, struct cli *c)
 {
     AUTO_JSON struct json_object *fences = cluster_test_fences(c);
 
@@ -55,7 +55,7 @@ static bool has_watchdog_setting(const struct inspection *in, const char *node)
 }
 
 /* Reads each node's watchdog time. Returns false if a node may still be about to announce its watchdog. */
-static bool ask_watchdogs(struct forecast *f, struct cli *c, const struct inspection *in)
+static bool read_watchdog_times(struct forecast *f, struct cli *c, const struct inspection *in)
 {
     AUTO_JSON struct json_object *status = cluster_status(c);
     struct json_object *nodes = out_get(status, "nodes");
@@ -82,15 +82,15 @@ void forecast_init(struct forecast *f, struct cli *c, const struct inspection *i
     int64_t until = client_now_ms() + ARMING_MS, no_quorum_ms;
 
     *f = (struct forecast){.quorum = {.holds = true}};
-    ask_corosync(f);
-    ask_fences(f, c);
-    while (!ask_watchdogs(f, c, in) && client_now_ms() < until) {
+    read_corosync_timeouts(f);
+    measure_fence_devices(f, c);
+    while (!read_watchdog_times(f, c, in) && client_now_ms() < until) {
         client_pause(c, POLL_MS);
     }
     (void)client_call(c, "option list", NULL, &answer, NULL);
     no_quorum_ms = timing_option(out_get(answer, "options"), "no_quorum_timeout_ms");
     if (no_quorum_ms != 0 && f->detection_ms != 0) {
-        timing_quorum(&f->quorum, no_quorum_ms, f->detection_ms);
+        timing_check_quorum(&f->quorum, no_quorum_ms, f->detection_ms);
     }
 }
 

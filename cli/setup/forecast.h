@@ -11,12 +11,12 @@
 
 /* Times are in milliseconds; 0 means unknown. */
 struct forecast {
-    int64_t token_ms, detection_ms; /* from the running corosync */
-    int64_t fence_ms;               /* time of the slowest power fence device */
-    char fence[80];                 /* that device's name */
-    int64_t takeover_ms;            /* W2: the longest wait for a node's watchdog */
-    struct listing unguarded;       /* the nodes without a usable watchdog */
-    struct time_order quorum;       /* whether no_quorum_timeout_ms suits detection_ms */
+    int64_t token_ms, detection_ms;  /* from the running corosync */
+    int64_t fence_ms;                /* time of the slowest power fence device */
+    char fence[80];                  /* that device's name */
+    int64_t takeover_ms;             /* W2: the longest wait for a node's watchdog */
+    struct listing unguarded;        /* the nodes without a usable watchdog */
+    struct timing_constraint quorum; /* whether no_quorum_timeout_ms suits detection_ms */
 };
 
 /* Queries corosync and clusterd on this host, and the power state of each fence device. */

@@ -23,7 +23,7 @@
  * Whether setup ignores this validation result. Cluster problems, such as missing fence devices or nodes
  * that an interrupted setup did not reach, must not block a join. Setup itself fixes the listed warnings.
  */
-static bool is_done_here(struct json_object *topic, struct json_object *test)
+static bool is_ignored_by_setup(struct json_object *topic, struct json_object *test)
 {
     static const char *const later[] = {"cluster", "vms", "certificates"};
     static const char *const fixed[][2] = {
@@ -43,12 +43,12 @@ static bool is_done_here(struct json_object *topic, struct json_object *test)
     return strcmp(name, "network") == 0 && strcmp(id, "corosync") == 0;
 }
 
-static bool is_kvm(struct json_object *topic, struct json_object *test)
+static bool is_kvm_test(struct json_object *topic, struct json_object *test)
 {
     return strcmp(out_text(topic, "topic"), "processors") == 0 && strcmp(out_text(test, "test"), "KVM") == 0;
 }
 
-int setup_judge(struct cli *c, struct validation *v)
+int setup_validate(struct cli *c, struct validation *v)
 {
     /* A cluster that was set up without KVM, as in a lab, does not need it on further hosts. */
     const char *kvm = get_text(judge_facts(&v->in.host[0], "processors"), "kvm");
@@ -61,16 +61,16 @@ int setup_judge(struct cli *c, struct validation *v)
     v->in.status = NULL;
     validate_probe(c, v);
     validate_judge(v);
-    findings_drop(&v->findings, is_done_here);
+    findings_drop(&v->findings, is_ignored_by_setup);
     if (emulates) {
         cli_note(c, "warning: KVM does not work on this node, so it is not required on the other hosts");
-        findings_drop(&v->findings, is_kvm);
+        findings_drop(&v->findings, is_kvm_test);
     }
     document = report_document(v);
     if (findings_verdict(&v->findings) != PASSED && !c->json && !c->xml) {
         report_print(document, false);
     }
-    rc = html != NULL ? report_write(c, document, html) : 0;
+    rc = html != NULL ? report_write_html(c, document, html) : 0;
     if (rc != 0 || findings_verdict(&v->findings) != FAILED) {
         return rc;
     }
@@ -86,7 +86,8 @@ int setup_judge(struct cli *c, struct validation *v)
 }
 
 /* Prints what was done on one host, and appends it to `report` for the JSON or XML document. */
-static int take_answer(struct cli *c, const struct setup_node *n, struct asked *a, struct json_object *report)
+static int report_host_result(struct cli *c, const struct setup_node *n, struct asked *a,
+                              struct json_object *report)
 {
     struct json_object *done = out_get(a->result, "done"), *notes = out_get(a->result, "notes"), *o;
 
@@ -108,8 +109,8 @@ static int take_answer(struct cli *c, const struct setup_node *n, struct asked *
 }
 
 /* Runs the action `configure` on each node whose request is not NULL. Takes ownership of the requests. */
-static int configure(struct cli *c, const struct setup_plan *plan, struct json_object **request,
-                     struct json_object *report)
+static int configure_hosts(struct cli *c, const struct setup_plan *plan, struct json_object **request,
+                           struct json_object *report)
 {
     struct asked asked[SETUP_NODES] = {{.host = NULL}};
     const struct setup_node *node[SETUP_NODES];
@@ -126,7 +127,7 @@ static int configure(struct cli *c, const struct setup_plan *plan, struct json_o
     }
     ask_hosts("configure", asked, n, CONFIGURE_MS);
     for (unsigned i = 0; i < n; i++) {
-        int one = take_answer(c, node[i], &asked[i], report);
+        int one = report_host_result(c, node[i], &asked[i], report);
 
         rc = rc != 0 ? rc : one;
         json_object_put(asked[i].request);
@@ -135,19 +136,19 @@ static int configure(struct cli *c, const struct setup_plan *plan, struct json_o
     return rc;
 }
 
-int setup_hosts(struct cli *c, const struct setup_plan *plan, const struct secrets *s, unsigned first,
-                unsigned last, struct json_object *report)
+int setup_configure_hosts(struct cli *c, const struct setup_plan *plan, const struct secrets *s,
+                          unsigned first, unsigned last, struct json_object *report)
 {
     struct json_object *request[SETUP_NODES] = {NULL};
 
     for (unsigned i = first; i < last; i++) {
         request[i] = secrets_request(s, plan, &plan->node[i]);
     }
-    return configure(c, plan, request, report);
+    return configure_hosts(c, plan, request, report);
 }
 
-int setup_trust(struct cli *c, const struct setup_plan *plan, const char *authority,
-                struct json_object *report)
+int setup_trust_ca(struct cli *c, const struct setup_plan *plan, const char *authority,
+                   struct json_object *report)
 {
     struct json_object *request[SETUP_NODES] = {NULL};
 
@@ -156,11 +157,12 @@ int setup_trust(struct cli *c, const struct setup_plan *plan, const char *author
         put_text(request[i], "cluster", plan->cluster);
         put_text(request[i], "trust", authority);
     }
-    return configure(c, plan, request, report);
+    return configure_hosts(c, plan, request, report);
 }
 
 /* Lists the plan's nodes that have not joined yet, such as "node2, node3". Returns their number. */
-static unsigned absent(const struct setup_plan *plan, struct json_object *quorum, char *out, size_t size)
+static unsigned list_absent_nodes(const struct setup_plan *plan, struct json_object *quorum, char *out,
+                                  size_t size)
 {
     struct json_object *members = out_get(quorum, "members");
     unsigned n = 0;
@@ -185,7 +187,7 @@ static unsigned absent(const struct setup_plan *plan, struct json_object *quorum
 
 /* Whether `cluster create` is needed. A cluster does not form automatically if a host was in another
  * cluster before; running setup counts as the operator's confirmation. */
-static bool needs_word(const struct setup_plan *plan, struct json_object *quorum)
+static bool needs_explicit_create(const struct setup_plan *plan, struct json_object *quorum)
 {
     struct json_object *members = out_get(quorum, "members");
     unsigned counted = 0;
@@ -208,10 +210,10 @@ int setup_wait(struct cli *c, const struct setup_plan *plan, struct json_object 
         json_object_put(*quorum);
         *quorum = NULL;
         if (client_call(c, "quorum", NULL, quorum, &err) == 0 &&
-            absent(plan, *quorum, names, sizeof names) == 0 && out_bool(*quorum, "quorate")) {
+            list_absent_nodes(plan, *quorum, names, sizeof names) == 0 && out_bool(*quorum, "quorate")) {
             return 0;
         }
-        if (!created && client_now_ms() - begin > ALONE_MS && needs_word(plan, *quorum)) {
+        if (!created && client_now_ms() - begin > ALONE_MS && needs_explicit_create(plan, *quorum)) {
             AUTO_JSON struct json_object *answer = NULL;
 
             created = client_call(c, "cluster create", NULL, &answer, &err) == 0;
@@ -243,8 +245,8 @@ void setup_wait_level(struct cli *c, unsigned level)
     }
 }
 
-void setup_end(struct cli *c, const struct setup_plan *plan, const struct inspection *in,
-               struct json_object *report, struct json_object *quorum)
+void setup_print_result(struct cli *c, const struct setup_plan *plan, const struct inspection *in,
+                        struct json_object *report, struct json_object *quorum)
 {
     AUTO_JSON struct json_object *document = json_object_new_object(), *status = NULL, *fences = NULL;
     struct json_object *names = json_object_new_array();

@@ -12,12 +12,12 @@
 #define MEMBER_MS 60000 /* time for all nodes to add it to their corosync.conf */
 #define POLL_MS   200
 
-static int decide(struct cli *c, struct validation *v, struct setup_plan *plan)
+static int plan_join(struct cli *c, struct validation *v, struct setup_plan *plan)
 {
     struct errs all = {.n = 0};
     int rc = setup_decide_join(cli_value(c, "address"), &v->in, plan, &all);
 
-    return rc != 0 ? cli_fail_errs(c, &all, "cannot add host '%.100s'", c->arg[0]) : setup_judge(c, v);
+    return rc != 0 ? cli_fail_errs(c, &all, "cannot add host '%.100s'", c->arg[0]) : setup_validate(c, v);
 }
 
 static bool is_member(struct cli *c, const char *name)
@@ -35,7 +35,7 @@ static bool is_member(struct cli *c, const char *name)
 }
 
 /* Sends `node add`, and waits until all nodes know the new node. */
-static int add(struct cli *c, const struct setup_plan *plan)
+static int add_node(struct cli *c, const struct setup_plan *plan)
 {
     const struct setup_node *new = &plan->node[plan->nodes - 1];
     int64_t until = client_now_ms() + MEMBER_MS;
@@ -67,18 +67,18 @@ static int add(struct cli *c, const struct setup_plan *plan)
     return 0;
 }
 
-static int configure(struct cli *c, const struct setup_plan *plan, const struct inspection *in)
+static int configure_new_host(struct cli *c, const struct setup_plan *plan, const struct inspection *in)
 {
     AUTO_JSON struct json_object *report = json_object_new_array(), *quorum = NULL;
     struct secrets secrets = {.conf = NULL};
     struct err err = ERR_INIT;
     unsigned last = plan->nodes - 1;
-    int rc = add(c, plan);
+    int rc = add_node(c, plan);
 
     if (rc == 0 && (rc = secrets_init(&secrets, plan, &err)) != 0) {
         rc = cli_fail(c, &err, "cannot configure %s", plan->node[last].name);
     }
-    rc = rc != 0 ? rc : setup_hosts(c, plan, &secrets, last, last + 1, report);
+    rc = rc != 0 ? rc : setup_configure_hosts(c, plan, &secrets, last, last + 1, report);
     if (rc == 0 && !plan->has_ca) {
         cli_note(c,
                  "the cluster has no certificates yet, so migrations use SSH; to create certificates: "
@@ -87,7 +87,7 @@ static int configure(struct cli *c, const struct setup_plan *plan, const struct 
     }
     rc = rc != 0 ? rc : setup_wait(c, plan, &quorum);
     if (rc == 0) {
-        setup_end(c, plan, in, report, quorum);
+        setup_print_result(c, plan, in, report, quorum);
     }
     secrets_fini(&secrets);
     return rc;
@@ -104,14 +104,14 @@ int setup_join(struct cli *c)
         return cli_refuse(c, RC_DENIED, NULL, "you must be root to add a host to the cluster");
     }
     (void)gethostname(here, sizeof here - 1);
-    if (ask_is_here(host[1])) {
+    if (ask_is_local_host(host[1])) {
         return cli_refuse(c, RC_BAD_INPUT,
                           "run the command on an existing cluster node, and specify the new host",
                           "cannot add %s: it is the host on which you are running this command", host[1]);
     }
     validate_inspect_join(c, &v, host);
-    rc = decide(c, &v, &plan);
-    rc = rc != 0 ? rc : configure(c, &plan, &v.in);
+    rc = plan_join(c, &v, &plan);
+    rc = rc != 0 ? rc : configure_new_host(c, &plan, &v.in);
     validate_fini(&v);
     return rc;
 }

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINKS_OWN 2 /* maximum number of links that are chosen automatically */
+#define AUTO_LINKS_MAX 2 /* maximum number of links that are chosen automatically */
 
 struct network {
     int family;
@@ -24,7 +24,7 @@ static bool read_address(const char *text, struct network *out)
     return inet_pton(out->family, text, out->bytes) == 1;
 }
 
-static bool contains(const struct network *n, const struct network *address)
+static bool network_contains(const struct network *n, const struct network *address)
 {
     unsigned whole = n->prefix / 8, rest = n->prefix % 8;
 
@@ -32,7 +32,7 @@ static bool contains(const struct network *n, const struct network *address)
            (rest == 0 || (n->bytes[whole] ^ address->bytes[whole]) >> (8 - rest) == 0);
 }
 
-static struct json_object *addresses(const struct inspected *host)
+static struct json_object *host_addresses(const struct inspected *host)
 {
     return out_get(judge_facts(host, "membership"), "addresses");
 }
@@ -40,13 +40,13 @@ static struct json_object *addresses(const struct inspected *host)
 /* Returns the host's address in the network, or NULL. */
 static const char *address_in(const struct inspected *host, const struct network *n)
 {
-    struct json_object *list = addresses(host);
+    struct json_object *list = host_addresses(host);
     struct network a;
 
     for (size_t i = 0; i < out_length(list); i++) {
         const char *text = out_text(json_object_array_get_idx(list, i), "address");
 
-        if (read_address(text, &a) && contains(n, &a)) {
+        if (read_address(text, &a) && network_contains(n, &a)) {
             return text;
         }
     }
@@ -55,7 +55,7 @@ static const char *address_in(const struct inspected *host, const struct network
 
 /* Whether every host has its own distinct address in the network. The bridges of libvirt and Docker have
  * the same address on every host, and do not connect the hosts. */
-static bool is_common(const struct network *n, const struct inspection *in)
+static bool connects_all_hosts(const struct network *n, const struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         const char *a = address_in(&in->host[i], n);
@@ -74,7 +74,8 @@ static bool is_common(const struct network *n, const struct inspection *in)
 
 /* Ranks a network as the first link: the one used to reach the hosts is best, then the one with the
  * default route. */
-static unsigned rank(const struct network *n, struct json_object *address, const struct inspection *in)
+static unsigned first_link_rank(const struct network *n, struct json_object *address,
+                                const struct inspection *in)
 {
     struct network reached;
 
@@ -82,7 +83,7 @@ static unsigned rank(const struct network *n, struct json_object *address, const
         struct json_object *facts = judge_facts(&in->host[i], "membership");
 
         if (!out_is_null(facts, "reached_at") && read_address(out_text(facts, "reached_at"), &reached) &&
-            contains(n, &reached)) {
+            network_contains(n, &reached)) {
             return 3;
         }
     }
@@ -90,7 +91,7 @@ static unsigned rank(const struct network *n, struct json_object *address, const
 }
 
 /* Whether the interface is a host-internal bridge for VMs or containers, which other hosts cannot reach. */
-static bool is_inner(const char *interface)
+static bool is_internal_bridge(const char *interface)
 {
     static const char *const names[] = {"virbr", "docker", "br-", "cni", "podman", "lxc"};
 
@@ -116,7 +117,7 @@ static int by_rank(const void *a, const void *b)
 static bool is_known(const struct network *list, unsigned n, const struct network *one)
 {
     for (unsigned i = 0; i < n; i++) {
-        if (contains(&list[i], one)) {
+        if (network_contains(&list[i], one)) {
             return true;
         }
     }
@@ -125,7 +126,7 @@ static bool is_known(const struct network *list, unsigned n, const struct networ
 
 static unsigned find_networks(const struct inspection *in, unsigned here, struct network *out)
 {
-    struct json_object *list = addresses(&in->host[here]);
+    struct json_object *list = host_addresses(&in->host[here]);
     unsigned n = 0;
 
     for (size_t i = 0; i < out_length(list) && n < SETUP_LINKS; i++) {
@@ -134,13 +135,14 @@ static unsigned find_networks(const struct inspection *in, unsigned here, struct
 
         new->prefix = (unsigned)out_int(a, "prefix");
         if (read_address(out_text(a, "address"), new) && new->prefix <= (new->family == AF_INET ? 32 : 128) &&
-            !is_inner(out_text(a, "interface")) && !is_known(out, n, new) && is_common(new, in)) {
-            new->rank = role_rank(out_text(a, "address"), in) + rank(new, a, in);
+            !is_internal_bridge(out_text(a, "interface")) && !is_known(out, n, new) &&
+            connects_all_hosts(new, in)) {
+            new->rank = role_rank(out_text(a, "address"), in) + first_link_rank(new, a, in);
             n++;
         }
     }
     qsort(out, n, sizeof *out, by_rank);
-    return n < LINKS_OWN ? n : LINKS_OWN;
+    return n < AUTO_LINKS_MAX ? n : AUTO_LINKS_MAX;
 }
 
 /* Parses a list "ADDRESS/PREFIX,…", and checks that every host has an address in each network. */
@@ -180,7 +182,7 @@ static int read_networks(const char *text, const struct inspection *in, struct n
 
 /* For hosts without a common network, builds one link from the addresses at both ends of the SSH
  * connections. */
-static bool take_reached(struct setup_plan *plan, const struct inspection *in, unsigned here)
+static bool use_ssh_addresses(struct setup_plan *plan, const struct inspection *in, unsigned here)
 {
     const char *from = NULL;
 
@@ -220,7 +222,7 @@ int setup_links(struct setup_plan *plan, const char *networks, const struct insp
                            address_in(&in->host[i], &n[k]));
         }
     }
-    if (rc == 0 && plan->links == 0 && !take_reached(plan, in, here)) {
+    if (rc == 0 && plan->links == 0 && !use_ssh_addresses(plan, in, here)) {
         rc = err_set(err, RC_NOT_FOUND, "the hosts have no network in common");
         err_hint(err, "check the addresses on each host (ip address), then specify the cluster network, for "
                       "example --networks 10.0.0.0/24");
@@ -231,7 +233,7 @@ int setup_links(struct setup_plan *plan, const char *networks, const struct insp
 /* Finds the network of one of the host's addresses. Returns false if the host does not have that address. */
 static bool network_of(const struct inspected *host, const char *address, struct network *out)
 {
-    struct json_object *list = addresses(host);
+    struct json_object *list = host_addresses(host);
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *a = json_object_array_get_idx(list, i);
@@ -244,7 +246,8 @@ static bool network_of(const struct inspected *host, const char *address, struct
     return false;
 }
 
-static int take_named(struct setup_plan *plan, const char *address, struct setup_node *new, struct err *err)
+static int use_given_addresses(struct setup_plan *plan, const char *address, struct setup_node *new,
+                               struct err *err)
 {
     struct network n;
     unsigned links = 0;
@@ -271,7 +274,7 @@ int setup_links_join(struct setup_plan *plan, const char *address, const struct 
     struct setup_node *new = &plan->node[plan->nodes - 1];
 
     if (address != NULL) {
-        return take_named(plan, address, new, err);
+        return use_given_addresses(plan, address, new, err);
     }
     for (unsigned k = 0; k < plan->links; k++) {
         struct network n = {.family = 0};

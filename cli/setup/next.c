@@ -7,7 +7,7 @@
 
 /* Returns the node's BMC, shared directories and VMs (agents/host/inspect.c), or NULL if the node was not
  * inspected. */
-static struct json_object *offers(const struct inspection *in, const struct setup_node *node)
+static struct json_object *host_resources(const struct inspection *in, const struct setup_node *node)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         if (strcmp(in->host[i].host, node->host) == 0) {
@@ -18,7 +18,7 @@ static struct json_object *offers(const struct inspection *in, const struct setu
 }
 
 /* Whether the node has a fence device. */
-static bool is_fenced(struct json_object *fences, const char *name)
+static bool has_fence_device(struct json_object *fences, const char *name)
 {
     for (size_t i = 0; i < out_length(fences); i++) {
         if (out_has(out_get(json_object_array_get_idx(fences, i), "nodes"), name)) {
@@ -37,9 +37,9 @@ static void print_fences(const struct setup_plan *plan, const struct inspection 
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         const struct setup_node *n = &plan->node[i];
-        struct json_object *own = offers(in, n);
+        struct json_object *own = host_resources(in, n);
 
-        if (is_fenced(fences, n->name)) {
+        if (has_fence_device(fences, n->name)) {
             continue;
         }
         if (said++ == 0) {
@@ -58,16 +58,16 @@ static void print_fences(const struct setup_plan *plan, const struct inspection 
 }
 
 /* Returns a shared directory that all hosts have mounted, or NULL. */
-static const char *find_folder(const struct setup_plan *plan, const struct inspection *in)
+static const char *find_shared_directory(const struct setup_plan *plan, const struct inspection *in)
 {
-    struct json_object *list = out_get(offers(in, &plan->node[0]), "folders");
+    struct json_object *list = out_get(host_resources(in, &plan->node[0]), "folders");
 
     for (size_t i = 0; i < out_length(list); i++) {
         const char *folder = text_at(list, i);
         bool all = strpbrk(folder, " '\"\\$`;&|<>()*?[]#~") == NULL;
 
         for (unsigned k = 1; k < plan->nodes; k++) {
-            all = all && out_has(out_get(offers(in, &plan->node[k]), "folders"), folder);
+            all = all && out_has(out_get(host_resources(in, &plan->node[k]), "folders"), folder);
         }
         if (all) {
             return folder;
@@ -78,7 +78,7 @@ static const char *find_folder(const struct setup_plan *plan, const struct inspe
 
 static void print_volume(const struct setup_plan *plan, const struct inspection *in, unsigned step)
 {
-    const char *folder = find_folder(plan, in);
+    const char *folder = find_shared_directory(plan, in);
 
     printf("\n%u. Add a volume for VM disks: a directory that is mounted at the same path on all "
            "hosts%s:\n\n   clusterctl volume add vol1 --source %s\n",
@@ -90,7 +90,7 @@ static void print_volume(const struct setup_plan *plan, const struct inspection 
 static void print_vm(const struct setup_plan *plan, const struct inspection *in, unsigned step)
 {
     for (unsigned i = 0; i < plan->nodes; i++) {
-        struct json_object *vms = out_get(offers(in, &plan->node[i]), "vms");
+        struct json_object *vms = out_get(host_resources(in, &plan->node[i]), "vms");
 
         for (size_t k = 0; k < out_length(vms); k++) {
             const char *name = text_at(vms, k);
@@ -115,7 +115,7 @@ static void print_vm(const struct setup_plan *plan, const struct inspection *in,
 }
 
 /* Warns now about the limits of a cluster with one or two hosts, rather than when a host fails. */
-static void print_size(const struct setup_plan *plan)
+static void print_small_cluster_warning(const struct setup_plan *plan)
 {
     if (plan->nodes == 1) {
         printf("\nONE HOST: crashed VMs are restarted, but there is no other host to fail over to. To add a "
@@ -141,6 +141,6 @@ void next_print(const struct setup_plan *plan, const struct inspection *in, stru
     if (out_length(out_get(status, "vms")) == 0) {
         print_vm(plan, in, ++step);
     }
-    print_size(plan);
+    print_small_cluster_warning(plan);
     printf("\nTo check the cluster and see any problems: clusterctl status\n");
 }

@@ -34,8 +34,8 @@ static struct json_object *find_or_append(struct json_object *networks, const ch
     return network;
 }
 
-static bool read_one(const char *key, const char *value, struct json_object *networks,
-                     struct json_object *requests)
+static bool read_subnet_roles(const char *key, const char *value, struct json_object *networks,
+                              struct json_object *requests)
 {
     char roles[TEXT_SIZE], subnet[SUBNET_SIZE];
     struct json_object *network, *list, *request;
@@ -77,7 +77,7 @@ int setup_roles_read(struct cli *c, struct json_object *networks, struct json_ob
         const char *key = json_object_iter_peek_name(&it);
         const char *value = json_object_get_string(json_object_iter_peek_value(&it));
 
-        if (!read_one(key, value, networks, requests)) {
+        if (!read_subnet_roles(key, value, networks, requests)) {
             return cli_refuse(c, RC_USAGE, FORM, "'%.60s=%.100s' is not a valid value for --roles", key,
                               value);
         }

@@ -15,7 +15,7 @@
 #define FILE_MAX      (1 << 20)
 #define ISSUE_MS      60000 /* 64 hosts take about a second */
 
-static int take_conf(struct secrets *s, const struct setup_plan *plan, struct err *err)
+static int load_or_create_conf(struct secrets *s, const struct setup_plan *plan, struct err *err)
 {
     struct buf b = BUF_INIT;
     size_t len;
@@ -32,7 +32,7 @@ static int take_conf(struct secrets *s, const struct setup_plan *plan, struct er
         }
         return s->conf != NULL ? 0 : err->rc;
     }
-    setup_conf(plan, &b);
+    setup_corosync_conf(plan, &b);
     buf_u8(&b, '\0');
     if (b.failed) {
         buf_fini(&b);
@@ -43,7 +43,7 @@ static int take_conf(struct secrets *s, const struct setup_plan *plan, struct er
 }
 
 /* Returns {"name", "addresses": […]} for the node. */
-static struct json_object *identity(const struct setup_plan *plan, const struct setup_node *node)
+static struct json_object *node_identity(const struct setup_plan *plan, const struct setup_node *node)
 {
     struct json_object *o = json_object_new_object(), *addresses = json_object_new_array();
 
@@ -55,14 +55,14 @@ static struct json_object *identity(const struct setup_plan *plan, const struct 
     return o;
 }
 
-static int have_issued(struct secrets *s, const struct setup_plan *plan, struct err *err)
+static int issue_secrets(struct secrets *s, const struct setup_plan *plan, struct err *err)
 {
     struct json_object *request = json_object_new_object(), *hosts = json_object_new_array();
     struct asked here = {.host = "this host", .way = ASK_HERE, .request = request};
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         if (!plan->node[i].certified) {
-            append_json(hosts, identity(plan, &plan->node[i]));
+            append_json(hosts, node_identity(plan, &plan->node[i]));
         }
     }
     put_text(request, "cluster", plan->cluster);
@@ -81,8 +81,8 @@ int secrets_init(struct secrets *s, const struct setup_plan *plan, struct err *e
     int rc;
 
     *s = (struct secrets){.conf = NULL};
-    rc = take_conf(s, plan, err);
-    return rc != 0 ? rc : have_issued(s, plan, err);
+    rc = load_or_create_conf(s, plan, err);
+    return rc != 0 ? rc : issue_secrets(s, plan, err);
 }
 
 void secrets_fini(struct secrets *s)
@@ -100,7 +100,7 @@ struct json_object *secrets_request(const struct secrets *s, const struct setup_
 
     for (unsigned i = 0; i < plan->nodes; i++) {
         if (&plan->node[i] != node) {
-            append_json(peers, identity(plan, &plan->node[i]));
+            append_json(peers, node_identity(plan, &plan->node[i]));
         }
     }
     put_text(o, "cluster", plan->cluster);
@@ -113,7 +113,7 @@ struct json_object *secrets_request(const struct secrets *s, const struct setup_
     return o;
 }
 
-const char *secrets_authority(const struct secrets *s, const struct setup_plan *plan)
+const char *secrets_ca_certificate(const struct secrets *s, const struct setup_plan *plan)
 {
     struct json_object *pki = out_get(out_get(s->issued, "pki"), plan->node[0].name);
 

@@ -24,6 +24,6 @@ struct json_object *secrets_request(const struct secrets *s, const struct setup_
                                     const struct setup_node *node);
 /* Returns the new CA's certificate, which all hosts must trust before any host uses a certificate signed
  * by it. Returns "" if none was issued. */
-const char *secrets_authority(const struct secrets *s, const struct setup_plan *plan);
+const char *secrets_ca_certificate(const struct secrets *s, const struct setup_plan *plan);
 
 #endif

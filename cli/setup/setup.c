@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LOOK_MS 20000
+#define INSPECT_MS 20000
 
 struct setup {
     struct validation v;
@@ -44,14 +44,14 @@ static bool add_nodes(struct setup *s, const char *cluster)
     struct asked own = {.host = s->host[0], .way = ASK_HERE, .request = request};
     bool fine = true;
 
-    ask_hosts("inspect", &own, 1, LOOK_MS);
+    ask_hosts("inspect", &own, 1, INSPECT_MS);
     conf = out_get(out_get(own.result, "membership"), "corosync");
     nodes = out_get(conf, "nodes");
     if (conf != NULL && !out_bool(conf, "free") && strcmp(out_text(conf, "cluster"), cluster) == 0) {
         for (size_t i = 0; i < out_length(nodes) && fine; i++) {
             const char *name = out_text(json_object_array_get_idx(nodes, i), "name");
 
-            fine = ask_is_here(name) || add_host(s, name);
+            fine = ask_is_local_host(name) || add_host(s, name);
         }
     }
     json_object_put(own.result);
@@ -60,7 +60,7 @@ static bool add_nodes(struct setup *s, const char *cluster)
 }
 
 /* Collects the hosts: this host first, then the others in command line order. */
-static int take_hosts(struct cli *c, struct setup *s)
+static int collect_hosts(struct cli *c, struct setup *s)
 {
     char here[256] = "";
     bool fine;
@@ -68,7 +68,7 @@ static int take_hosts(struct cli *c, struct setup *s)
     (void)gethostname(here, sizeof here - 1);
     fine = add_host(s, here);
     for (unsigned i = 1; i < c->args && fine; i++) {
-        fine = ask_is_here(c->arg[i]) || add_host(s, c->arg[i]);
+        fine = ask_is_local_host(c->arg[i]) || add_host(s, c->arg[i]);
     }
     if (fine && s->hosts == 1) {
         fine = add_nodes(s, c->arg[0]);
@@ -76,7 +76,7 @@ static int take_hosts(struct cli *c, struct setup *s)
     return fine ? 0 : cli_refuse(c, RC_NO_MEMORY, NULL, "out of memory");
 }
 
-static int decide(struct cli *c, struct setup *s)
+static int plan_setup(struct cli *c, struct setup *s)
 {
     struct errs all = {.n = 0};
     int rc;
@@ -90,13 +90,13 @@ static int decide(struct cli *c, struct setup *s)
     if (rc == 0) {
         rc = errs_keep(&all, setup_address_check(cli_value(c, "address"), &s->v.in, errs_next(&all)));
     }
-    if (rc == 0 && cli_flag(c, "new-authority") && !setup_renew(&s->plan)) {
+    if (rc == 0 && cli_flag(c, "new-authority") && !setup_renew_ca(&s->plan)) {
         cli_note(
             c, "the certificate authority (CA) is not replaced yet, because some hosts first need a "
                "certificate from the current CA; when this setup has finished, repeat it to replace the CA");
     }
     return rc != 0 ? cli_fail_errs(c, &all, "cannot set up cluster '%.64s'", c->arg[0])
-                   : setup_judge(c, &s->v);
+                   : setup_validate(c, &s->v);
 }
 
 /*
@@ -104,27 +104,27 @@ static int decide(struct cli *c, struct setup *s)
  * here. When the CA is replaced, all hosts trust the new CA before any gets a new certificate, and trust
  * the old CA until all have one. Migrations therefore work throughout.
  */
-static int give(struct cli *c, struct setup *s)
+static int distribute_secrets(struct cli *c, struct setup *s)
 {
     const struct setup_plan *plan = &s->plan;
-    int rc = plan->renews ? setup_trust(c, plan, secrets_authority(&s->secrets, plan), s->report) : 0;
+    int rc = plan->renews ? setup_trust_ca(c, plan, secrets_ca_certificate(&s->secrets, plan), s->report) : 0;
 
-    rc = rc != 0 ? rc : setup_hosts(c, plan, &s->secrets, 0, 1, s->report);
+    rc = rc != 0 ? rc : setup_configure_hosts(c, plan, &s->secrets, 0, 1, s->report);
     if (rc == 0 && plan->nodes > 1) {
-        rc = setup_hosts(c, plan, &s->secrets, 1, plan->nodes, s->report);
+        rc = setup_configure_hosts(c, plan, &s->secrets, 1, plan->nodes, s->report);
     }
-    return rc == 0 && (plan->renews || plan->two) ? setup_trust(c, plan, "", s->report) : rc;
+    return rc == 0 && (plan->renews || plan->two) ? setup_trust_ca(c, plan, "", s->report) : rc;
 }
 
 /* Measures the network for a new corosync.conf. An existing cluster keeps its file. */
-static void measure(struct cli *c, struct setup *s)
+static void measure_network(struct cli *c, struct setup *s)
 {
     const struct totem_network *n = &s->plan.network;
 
     if (s->plan.exists) {
         return;
     }
-    setup_measure(&s->plan, &s->v.in);
+    setup_measure_network(&s->plan, &s->v.in);
     if (n->round_trip_us == 0) {
         cli_note(c,
                  "no round trip between hosts was measured, so corosync is configured for a local network");
@@ -134,15 +134,16 @@ static void measure(struct cli *c, struct setup *s)
     }
 }
 
-static int configure(struct cli *c, struct setup *s)
+static int configure_cluster(struct cli *c, struct setup *s)
 {
     struct err err = ERR_INIT;
     struct json_object *quorum = NULL;
     int rc;
 
-    measure(c, s);
+    measure_network(c, s);
     rc = secrets_init(&s->secrets, &s->plan, &err);
-    rc = rc != 0 ? cli_fail(c, &err, "cannot set up cluster '%s'", s->plan.cluster) : give(c, s);
+    rc =
+        rc != 0 ? cli_fail(c, &err, "cannot set up cluster '%s'", s->plan.cluster) : distribute_secrets(c, s);
     if (rc != 0) {
         cli_note(c, "repeat the same command to continue the setup from this point");
         return rc;
@@ -152,7 +153,7 @@ static int configure(struct cli *c, struct setup *s)
     rc = rc != 0 ? rc : setup_address_assign(c);
     rc = rc != 0 ? rc : setup_roles_store(c, s->new_networks);
     if (rc == 0) {
-        setup_end(c, &s->plan, &s->v.in, s->report, quorum);
+        setup_print_result(c, &s->plan, &s->v.in, s->report, quorum);
     }
     json_object_put(quorum);
     return rc;
@@ -161,14 +162,14 @@ static int configure(struct cli *c, struct setup *s)
 int setup_cluster(struct cli *c)
 {
     struct setup s = {.report = json_object_new_array(), .new_networks = json_object_new_array()};
-    int rc = geteuid() == 0 ? take_hosts(c, &s)
+    int rc = geteuid() == 0 ? collect_hosts(c, &s)
                             : cli_refuse(c, RC_DENIED, NULL, "you must be root to set up a cluster");
 
     if (rc == 0) {
         validate_inspect(c, &s.v, s.host, s.hosts);
-        validate_inspect_silent(&s.v);
-        rc = decide(c, &s);
-        rc = rc != 0 ? rc : configure(c, &s);
+        validate_retry_over_ssh(&s.v);
+        rc = plan_setup(c, &s);
+        rc = rc != 0 ? rc : configure_cluster(c, &s);
         validate_fini(&s.v);
     }
     secrets_fini(&s.secrets);

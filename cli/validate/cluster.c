@@ -10,7 +10,7 @@
 #define FENCES_MS 60000 /* for all devices, which are tested in parallel */
 #define PLANS_MS  20000
 #define MODELS_MS 10000
-#define LOOK_MS   100
+#define POLL_MS   100
 
 struct json_object *cluster_status(struct cli *c)
 {
@@ -55,7 +55,7 @@ static void begin_test(struct cli *c, struct json_object *fence)
 }
 
 /* Refreshes a device's test operation. Returns true while it is still running. */
-static bool look_at_test(struct cli *c, struct json_object *fence)
+static bool poll_test(struct cli *c, struct json_object *fence)
 {
     struct json_object *op = out_get(fence, "test"), *now = NULL;
     struct err err = ERR_INIT;
@@ -104,10 +104,10 @@ static void test_fences(struct cli *c, struct json_object *fences)
     while (running && client_now_ms() < until) {
         running = false;
         for (size_t i = 0; i < out_length(fences); i++) {
-            running |= look_at_test(c, json_object_array_get_idx(fences, i));
+            running |= poll_test(c, json_object_array_get_idx(fences, i));
         }
         if (running) {
-            client_pause(c, LOOK_MS);
+            client_pause(c, POLL_MS);
         }
     }
 }
@@ -127,7 +127,7 @@ struct json_object *cluster_test_fences(struct cli *c)
 /* ---- drain plans ---- */
 
 /* Returns each node's `node drain --dry-run` plan, as {"node1": [{"vm", "refused", "why"…}…]}. */
-static struct json_object *plans(struct cli *c, struct json_object *nodes)
+static struct json_object *fetch_drain_plans(struct cli *c, struct json_object *nodes)
 {
     struct json_object *all = json_object_new_object();
     int64_t until = client_now_ms() + PLANS_MS;
@@ -181,7 +181,7 @@ static void put_model(struct json_object *models, const char *vm, const char *xm
     xmlFreeDoc(doc);
 }
 
-static void show_vms(struct cli *c, struct inspection *in)
+static void fetch_vm_details(struct cli *c, struct inspection *in)
 {
     struct json_object *vms = out_get(in->status, "vms");
     int64_t until = client_now_ms() + MODELS_MS;
@@ -207,7 +207,7 @@ static void show_vms(struct cli *c, struct inspection *in)
 /* ---- volumes ---- */
 
 /* Replaces each volume in the status with the full reply to `volume show`. */
-static void show_volumes(struct cli *c, struct json_object *volumes)
+static void fetch_volume_details(struct cli *c, struct json_object *volumes)
 {
     for (size_t i = 0; i < out_length(volumes); i++) {
         struct json_object *v = json_object_array_get_idx(volumes, i), *full = NULL;
@@ -222,7 +222,7 @@ static void show_volumes(struct cli *c, struct json_object *volumes)
     }
 }
 
-void cluster_look(struct cli *c, struct inspection *in)
+void cluster_inspect(struct cli *c, struct inspection *in)
 {
     struct json_object *result = NULL;
     struct err err = ERR_INIT;
@@ -233,7 +233,7 @@ void cluster_look(struct cli *c, struct inspection *in)
     json_object_put(result);
     in->fences = cluster_test_fences(c);
     cluster_add_takeovers(c, out_get(in->status, "nodes"));
-    show_volumes(c, out_get(in->status, "volumes"));
-    in->plans = plans(c, out_get(in->status, "nodes"));
-    show_vms(c, in);
+    fetch_volume_details(c, out_get(in->status, "volumes"));
+    in->plans = fetch_drain_plans(c, out_get(in->status, "nodes"));
+    fetch_vm_details(c, in);
 }

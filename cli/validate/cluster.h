@@ -15,6 +15,6 @@ void cluster_add_takeovers(struct cli *c, struct json_object *nodes);
 struct json_object *cluster_test_fences(struct cli *c);
 /* Fills in->fences, in->plans, in->models, in->stops and in->options. Also adds the volumes' details and
  * the nodes' watchdog times to in->status. */
-void cluster_look(struct cli *c, struct inspection *in);
+void cluster_inspect(struct cli *c, struct inspection *in);
 
 #endif

@@ -7,7 +7,7 @@
 
 #define NAMES_MAX 8 /* hosts named per value; the rest are only counted */
 
-static void add(char *out, size_t size, const char *text)
+static void append_string(char *out, size_t size, const char *text)
 {
     size_t n = strlen(out);
 
@@ -26,19 +26,19 @@ static void add_names(const struct inspection *in,
         const char *v = value(&in->host[i], x);
 
         if (v != NULL && strcmp(v, of) == 0 && names++ < NAMES_MAX) {
-            add(out, size, names == 1 ? " (" : ", ");
-            add(out, size, in->host[i].host);
+            append_string(out, size, names == 1 ? " (" : ", ");
+            append_string(out, size, in->host[i].host);
         }
     }
     (void)snprintf(more, sizeof more, " and %u more", names - NAMES_MAX);
-    add(out, size, names > NAMES_MAX ? more : "");
-    add(out, size, ")");
+    append_string(out, size, names > NAMES_MAX ? more : "");
+    append_string(out, size, ")");
 }
 
 /* Whether an earlier host has the same value. */
-static bool is_known(const struct inspection *in,
-                     const char *(*value)(const struct inspected *host, const void *x), const void *x,
-                     const char *of, unsigned host)
+static bool is_earlier_value(const struct inspection *in,
+                             const char *(*value)(const struct inspected *host, const void *x), const void *x,
+                             const char *of, unsigned host)
 {
     for (unsigned i = 0; i < host; i++) {
         const char *v = value(&in->host[i], x);
@@ -66,14 +66,14 @@ unsigned compare_hosts(const struct inspection *in,
             continue;
         }
         (void)snprintf(of, sizeof of, "%s", v);
-        if (is_known(in, value, x, of, i)) {
+        if (is_earlier_value(in, value, x, of, i)) {
             continue;
         }
         if (values++ == 0) {
             (void)snprintf(first, sizeof first, "%s", of);
         }
-        add(out, size, values > 1 ? ", " : "");
-        add(out, size, of);
+        append_string(out, size, values > 1 ? ", " : "");
+        append_string(out, size, of);
         add_names(in, value, x, of, i, out, size);
     }
     if (values == 1) {
@@ -86,7 +86,7 @@ struct member {
     const char *topic, *key;
 };
 
-static const char *member(const struct inspected *host, const void *x)
+static const char *member_text(const struct inspected *host, const void *x)
 {
     const struct member *m = x;
     struct json_object *facts = judge_facts(host, m->topic);
@@ -100,5 +100,5 @@ unsigned compare_member(const struct inspection *in, const char *topic, const ch
 {
     const struct member m = {topic, key};
 
-    return compare_hosts(in, member, &m, out, size);
+    return compare_hosts(in, member_text, &m, out, size);
 }

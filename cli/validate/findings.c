@@ -52,7 +52,7 @@ void findings_fini(struct findings *f)
     f->topics = NULL;
 }
 
-static void clean(char *text)
+static void sanitize_text(char *text)
 {
     char *to = text;
 
@@ -85,29 +85,29 @@ struct json_object *findings_text(const char *text)
     if (copy == NULL) {
         return NULL;
     }
-    clean(copy);
+    sanitize_text(copy);
     o = json_object_new_string(copy);
     free(copy);
     return o;
 }
 
-static void put(struct json_object *o, const char *key, const char *text)
+static void put_sanitized(struct json_object *o, const char *key, const char *text)
 {
     put_json(o, key, findings_text(text));
 }
 
-void findings_topic(struct findings *f, const char *topic, const char *title)
+void findings_begin_topic(struct findings *f, const char *topic, const char *title)
 {
     struct json_object *o = json_object_new_object();
 
-    put(o, "topic", topic);
-    put(o, "title", title);
+    put_sanitized(o, "topic", topic);
+    put_sanitized(o, "title", title);
     f->tests = json_object_new_array();
     put_json(o, "tests", f->tests);
     append_json(f->topics, o);
 }
 
-static struct json_object *last(struct json_object *array)
+static struct json_object *last_element(struct json_object *array)
 {
     return json_object_array_get_idx(array, json_object_array_length(array) - 1);
 }
@@ -134,12 +134,12 @@ void findings_add(struct findings *f, enum verdict verdict, const char *host, co
         abort();
     }
     va_end(ap);
-    put(o, "result", verdict_word(verdict));
-    put(o, "host", host);
-    put(o, "test", test);
-    put(o, "title", title_of(get_text(last(f->topics), "topic"), test));
-    put(o, "seen", text);
-    put(o, "remedy", remedy);
+    put_sanitized(o, "result", verdict_word(verdict));
+    put_sanitized(o, "host", host);
+    put_sanitized(o, "test", test);
+    put_sanitized(o, "title", title_of(get_text(last_element(f->topics), "topic"), test));
+    put_sanitized(o, "seen", text);
+    put_sanitized(o, "remedy", remedy);
     append_json(f->tests, o);
     f->count[verdict]++;
     free(text);
@@ -147,7 +147,7 @@ void findings_add(struct findings *f, enum verdict verdict, const char *host, co
 
 void findings_title(struct findings *f, const char *title)
 {
-    put(last(f->tests), "title", title);
+    put_sanitized(last_element(f->tests), "title", title);
 }
 
 static enum verdict verdict_of(struct json_object *test)

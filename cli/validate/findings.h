@@ -27,7 +27,7 @@ struct findings {
 void findings_init(struct findings *f);
 void findings_fini(struct findings *f);
 /* Starts a topic, to which all following findings belong. */
-void findings_topic(struct findings *f, const char *topic, const char *title);
+void findings_begin_topic(struct findings *f, const char *topic, const char *title);
 /* Adds a test result. `host` is NULL for a test about all hosts. `remedy` says what to do, and is NULL if
  * the test passed. `seen` is a printf format for what was observed. */
 void findings_add(struct findings *f, enum verdict verdict, const char *host, const char *test,

@@ -33,7 +33,7 @@ const char *judge_text(struct json_object *o, const char *key)
 
 static void judge_row(const struct inspection *in, struct findings *f, size_t i)
 {
-    findings_topic(f, topics[i].topic, topics[i].title);
+    findings_begin_topic(f, topics[i].topic, topics[i].title);
     for (unsigned k = 0; k < in->hosts; k++) {
         struct json_object *facts = out_get(in->host[k].facts, topics[i].topic);
 
@@ -64,7 +64,7 @@ void judge_topic(const struct inspection *in, struct findings *f, const char *to
     }
 }
 
-void judge(const struct inspection *in, struct findings *f)
+void judge_all_topics(const struct inspection *in, struct findings *f)
 {
     for (size_t i = 0; i < sizeof topics / sizeof *topics; i++) {
         judge_row(in, f, i);

@@ -35,7 +35,7 @@ struct inspection {
 };
 
 /* Checks all topics, in the report's order. */
-void judge(const struct inspection *in, struct findings *f);
+void judge_all_topics(const struct inspection *in, struct findings *f);
 /* Checks a single topic. */
 void judge_topic(const struct inspection *in, struct findings *f, const char *topic);
 

@@ -8,11 +8,11 @@
 #include "output/output.h"
 
 #define SOON_DAYS 30
-#define GIVE                                                                                                 \
+#define ISSUE_HINT                                                                                           \
     "issue certificates to all hosts by repeating the setup with this cluster's name: clusterctl cluster "   \
     "setup NAME"
 
-static const char *renewal(struct json_object *certificate)
+static const char *renewal_hint(struct json_object *certificate)
 {
     return out_bool(certificate, "ours")
                ? "restart clusterd to renew the certificate (VMs keep running): systemctl restart clusterd"
@@ -41,25 +41,25 @@ static const char *missing_address(const struct inspected *host, struct json_obj
 }
 
 /* Returns true if the certificate is valid and does not expire soon. */
-static bool judge_one(const struct inspected *host, struct json_object *c, struct findings *f)
+static bool judge_certificate(const struct inspected *host, struct json_object *c, struct findings *f)
 {
     const char *use = judge_text(c, "use"), *address = missing_address(host, c);
 
     if (!out_is_null(c, "fault")) {
-        findings_add(f, FAILED, host->host, use, renewal(c), "%s: %s", judge_text(c, "file"),
+        findings_add(f, FAILED, host->host, use, renewal_hint(c), "%s: %s", judge_text(c, "file"),
                      judge_text(c, "fault"));
         return false;
     }
     /* Only a server certificate must contain the host's addresses. */
     if (strstr(use, "server") != NULL && address != NULL) {
         findings_add(
-            f, FAILED, host->host, use, renewal(c),
+            f, FAILED, host->host, use, renewal_hint(c),
             "certificate %s does not include the address %s, which the other hosts use to reach this host",
             judge_text(c, "file"), address);
         return false;
     }
     if (out_int(c, "days") < SOON_DAYS) {
-        findings_add(f, WARNING, host->host, use, renewal(c), "certificate %s expires in %lld days",
+        findings_add(f, WARNING, host->host, use, renewal_hint(c), "certificate %s expires in %lld days",
                      judge_text(c, "file"), (long long)out_int(c, "days"));
         return false;
     }
@@ -67,7 +67,7 @@ static bool judge_one(const struct inspected *host, struct json_object *c, struc
 }
 
 /* Returns the CA that signed the host's certificate for this use, or NULL. */
-static const char *authority(const struct inspected *host, const void *use)
+static const char *certificate_ca(const struct inspected *host, const void *use)
 {
     struct json_object *all = certificates_of(host);
 
@@ -87,8 +87,8 @@ static bool judge_authorities(const struct inspection *in, struct findings *f)
     char all[900];
 
     for (size_t i = 0; i < sizeof uses / sizeof *uses; i++) {
-        if (compare_hosts(in, authority, uses[i], all, sizeof all) > 1) {
-            findings_add(f, FAILED, NULL, "authority", GIVE,
+        if (compare_hosts(in, certificate_ca, uses[i], all, sizeof all) > 1) {
+            findings_add(f, FAILED, NULL, "authority", ISSUE_HINT,
                          "%s: the hosts trust different certificate authorities (CAs), so they reject each "
                          "other's connections: %s",
                          uses[i], all);
@@ -99,7 +99,7 @@ static bool judge_authorities(const struct inspection *in, struct findings *f)
 }
 
 /* Whether migration_transport is tls, so that live migration needs certificates. */
-static bool are_needed(const struct inspection *in)
+static bool is_tls_required(const struct inspection *in)
 {
     for (size_t i = 0; i < out_length(in->options); i++) {
         struct json_object *o = json_object_array_get_idx(in->options, i);
@@ -115,7 +115,7 @@ void judge_certificates(const struct inspection *in, struct findings *f)
 {
     unsigned with = 0, known = 0;
     int64_t days = INT64_MAX;
-    bool fine = true, needed = are_needed(in);
+    bool fine = true, needed = is_tls_required(in);
 
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *all = certificates_of(&in->host[i]);
@@ -125,7 +125,7 @@ void judge_certificates(const struct inspection *in, struct findings *f)
         for (size_t k = 0; k < out_length(all); k++) {
             struct json_object *c = json_object_array_get_idx(all, k);
 
-            fine = judge_one(&in->host[i], c, f) && fine;
+            fine = judge_certificate(&in->host[i], c, f) && fine;
             days = out_int(c, "days") < days ? out_int(c, "days") : days;
         }
     }
@@ -136,7 +136,7 @@ void judge_certificates(const struct inspection *in, struct findings *f)
         /* Skip a host that is not a member yet, because it gets its certificate when it joins. */
         if (all != NULL && out_length(all) == 0 &&
             !out_is_null(judge_facts(&in->host[i], "membership"), "journal")) {
-            findings_add(f, WARNING, in->host[i].host, "certificates", GIVE,
+            findings_add(f, WARNING, in->host[i].host, "certificates", ISSUE_HINT,
                          "the host has no certificates: %s",
                          needed ? "no VM can live migrate to or from it, because migration_transport is tls"
                                 : "migrations to and from it use SSH with root's keys");

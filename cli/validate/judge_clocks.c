@@ -18,7 +18,7 @@
 #define NO_OFFSET INT64_MAX
 
 /* Returns how far `of`'s clock is ahead in the most precise measurement by `by`, or NO_OFFSET. */
-static int64_t measured(const struct inspected *by, const struct inspected *of)
+static int64_t measured_offset_us(const struct inspected *by, const struct inspected *of)
 {
     struct json_object *list = out_get(by->probed, "peers");
     int64_t best = NO_OFFSET, error = INT64_MAX;
@@ -36,9 +36,9 @@ static int64_t measured(const struct inspected *by, const struct inspected *of)
 }
 
 /* Returns how many microseconds the host's clock is ahead of the first host's. */
-static int64_t ahead(const struct inspected *first, const struct inspected *host)
+static int64_t clock_ahead_us(const struct inspected *first, const struct inspected *host)
 {
-    int64_t us = measured(first, host), back = measured(host, first);
+    int64_t us = measured_offset_us(first, host), back = measured_offset_us(host, first);
     struct json_object *a = judge_facts(first, "clocks"), *b = judge_facts(host, "clocks");
 
     if (us != NO_OFFSET || back != NO_OFFSET) {
@@ -62,7 +62,7 @@ static void judge_offsets(const struct inspected *const *host, unsigned n, struc
     int64_t us[HOSTS_MAX], sorted[HOSTS_MAX], worst = 0;
 
     for (unsigned i = 0; i < n; i++) {
-        sorted[i] = us[i] = i == 0 ? 0 : ahead(host[0], host[i]);
+        sorted[i] = us[i] = i == 0 ? 0 : clock_ahead_us(host[0], host[i]);
     }
     qsort(sorted, n, sizeof *sorted, by_size);
     for (unsigned i = 0; i < n; i++) {
@@ -84,7 +84,7 @@ static void judge_offsets(const struct inspected *const *host, unsigned n, struc
 }
 
 /* Returns the first active time service, or NULL. */
-static const char *service(struct json_object *facts)
+static const char *active_time_service(struct json_object *facts)
 {
     struct json_object *units = out_get(facts, "services");
 
@@ -102,7 +102,7 @@ static const char *service(struct json_object *facts)
 static void judge_service(const struct inspected *host, struct findings *f)
 {
     struct json_object *facts = judge_facts(host, "clocks");
-    const char *unit = service(facts);
+    const char *unit = active_time_service(facts);
 
     if (out_bool(facts, "synchronized")) {
         findings_add(f, PASSED, host->host, "time service", NULL, "the clock is synchronized by %s",

@@ -132,7 +132,7 @@ static void judge_fencing(struct findings *f, struct json_object *fences, struct
 
 /* ---- other problems that clusterd reports ---- */
 
-static bool names(struct json_object *list, const char *name)
+static bool list_has_name(struct json_object *list, const char *name)
 {
     for (size_t i = 0; i < out_length(list); i++) {
         if (strcmp(judge_text(json_object_array_get_idx(list, i), "name"), name) == 0) {
@@ -156,12 +156,12 @@ static bool is_of_quorum_or_fencing(struct json_object *problem)
 
 /* Whether another test covers this problem. Nodes, fence devices, VMs, volumes and quorum have their own
  * tests. */
-static bool is_judged(struct json_object *status, struct json_object *fences, struct json_object *problem)
+static bool has_own_test(struct json_object *status, struct json_object *fences, struct json_object *problem)
 {
     const char *about = judge_text(problem, "about");
 
-    return names(out_get(status, "nodes"), about) || names(out_get(status, "vms"), about) ||
-           names(out_get(status, "volumes"), about) || names(fences, about) ||
+    return list_has_name(out_get(status, "nodes"), about) || list_has_name(out_get(status, "vms"), about) ||
+           list_has_name(out_get(status, "volumes"), about) || list_has_name(fences, about) ||
            is_of_quorum_or_fencing(problem);
 }
 
@@ -185,7 +185,7 @@ static void judge_problems(struct findings *f, struct json_object *status, struc
     for (size_t i = 0; i < out_length(problems); i++) {
         struct json_object *p = json_object_array_get_idx(problems, i);
 
-        if (!is_judged(status, fences, p) && !is_caused_by_update(status, p)) {
+        if (!has_own_test(status, fences, p) && !is_caused_by_update(status, p)) {
             findings_add(f, WARNING, NULL, "status", out_is_null(p, "hint") ? NULL : judge_text(p, "hint"),
                          "%s", judge_text(p, "text"));
         }

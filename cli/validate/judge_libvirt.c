@@ -11,26 +11,26 @@
 #include "compare.h"
 #include "output/output.h"
 
-static bool is(struct json_object *o, const char *key, const char *text)
+static bool member_equals(struct json_object *o, const char *key, const char *text)
 {
     return !out_is_null(o, key) && strcmp(judge_text(o, key), text) == 0;
 }
 
-static bool refuses(struct json_object *facts, char *seen, size_t size)
+static bool libvirt_is_unreachable(struct json_object *facts, char *seen, size_t size)
 {
     (void)snprintf(seen, size, "%s", judge_text(facts, "refuses"));
     return !out_is_null(facts, "refuses");
 }
 
-static bool guests_handled(struct json_object *facts, char *seen, size_t size)
+static bool libvirt_guests_enabled(struct json_object *facts, char *seen, size_t size)
 {
     (void)snprintf(
         seen, size,
         "libvirt-guests.service is enabled: at host shutdown it stops VMs that the cluster should migrate");
-    return is(out_get(out_get(facts, "units"), "libvirt-guests.service"), "enabled", "enabled");
+    return member_equals(out_get(out_get(facts, "units"), "libvirt-guests.service"), "enabled", "enabled");
 }
 
-static bool autostart(struct json_object *facts, char *seen, size_t size)
+static bool has_autostart_vms(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *names = out_get(facts, "autostart");
 
@@ -40,14 +40,14 @@ static bool autostart(struct json_object *facts, char *seen, size_t size)
     return out_length(names) > 0;
 }
 
-static bool auto_shutdown(struct json_object *facts, char *seen, size_t size)
+static bool has_auto_shutdown(struct json_object *facts, char *seen, size_t size)
 {
     static const char *const keys[] = {"auto_shutdown_try_save", "auto_shutdown_try_shutdown",
                                        "auto_shutdown_poweroff"};
     struct json_object *qemu = out_get(facts, "qemu");
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        if (!out_is_null(qemu, keys[i]) && !is(qemu, keys[i], "none")) {
+        if (!out_is_null(qemu, keys[i]) && !member_equals(qemu, keys[i], "none")) {
             (void)snprintf(seen, size,
                            "qemu.conf sets %s = \"%s\": at host shutdown, libvirt stops the VMs instead of "
                            "letting the cluster migrate them",
@@ -58,7 +58,7 @@ static bool auto_shutdown(struct json_object *facts, char *seen, size_t size)
     return false;
 }
 
-static bool keepalive(struct json_object *facts, char *seen, size_t size)
+static bool keepalive_is_off(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *qemu = out_get(facts, "qemu");
 
@@ -70,7 +70,7 @@ static bool keepalive(struct json_object *facts, char *seen, size_t size)
            strtol(judge_text(qemu, "keepalive_interval"), NULL, 10) <= 0;
 }
 
-static bool migration_ports(struct json_object *facts, char *seen, size_t size)
+static bool has_custom_ports(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *qemu = out_get(facts, "qemu");
     const char *from =
@@ -85,16 +85,16 @@ static bool migration_ports(struct json_object *facts, char *seen, size_t size)
     return strcmp(from, "49152") != 0 || strcmp(to, "49215") != 0;
 }
 
-static bool is_open(struct json_object *facts, char *seen, size_t size)
+static bool allows_open_tcp(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *units = out_get(facts, "units");
 
     (void)snprintf(seen, size,
                    "libvirt accepts unauthenticated connections on TCP port 16509, which gives anyone root "
                    "access to this host");
-    return is(out_get(facts, "daemon"), "auth_tcp", "none") &&
-           (is(out_get(units, "libvirtd-tcp.socket"), "active", "active") ||
-            is(out_get(units, "virtproxyd-tcp.socket"), "active", "active"));
+    return member_equals(out_get(facts, "daemon"), "auth_tcp", "none") &&
+           (member_equals(out_get(units, "libvirtd-tcp.socket"), "active", "active") ||
+            member_equals(out_get(units, "virtproxyd-tcp.socket"), "active", "active"));
 }
 
 /* Applies only to a host with a certificate. `cluster setup` installs the certificate and enables the
@@ -107,11 +107,11 @@ static bool tls_is_off(struct json_object *facts, char *seen, size_t size)
         seen, size,
         "libvirt's TLS socket is not active, so other hosts cannot migrate VMs to this host with TLS");
     return out_bool(facts, "certificate") && !out_is_null(units, "libvirtd-tls.socket") &&
-           !is(out_get(units, "libvirtd-tls.socket"), "active", "active") &&
-           !is(out_get(units, "virtproxyd-tls.socket"), "active", "active");
+           !member_equals(out_get(units, "libvirtd-tls.socket"), "active", "active") &&
+           !member_equals(out_get(units, "virtproxyd-tls.socket"), "active", "active");
 }
 
-static bool rules_missing(struct json_object *facts, char *seen, size_t size)
+static bool lacks_apparmor_rules(struct json_object *facts, char *seen, size_t size)
 {
     struct json_object *lacks = out_get(facts, "rules_missing");
 
@@ -122,7 +122,7 @@ static bool rules_missing(struct json_object *facts, char *seen, size_t size)
     return out_length(lacks) > 0;
 }
 
-static bool hook_unread(struct json_object *facts, char *seen, size_t size)
+static bool hook_is_not_loaded(struct json_object *facts, char *seen, size_t size)
 {
     (void)snprintf(seen, size,
                    "libvirt has not loaded clusterd's hook yet. VMs with a TPM cannot be live-migrated to "
@@ -137,7 +137,7 @@ static const struct {
     bool (*is_wrong)(struct json_object *facts, char *seen, size_t size);
     const char *remedy, *well; /* well: the message if all hosts pass, or NULL */
 } tests[] = {
-    {"libvirt", FAILED, refuses,
+    {"libvirt", FAILED, libvirt_is_unreachable,
      "enable and restart libvirt (VMs keep running): systemctl enable libvirtd; systemctl restart libvirtd. "
      "To see why libvirt did not respond: journalctl -b -u libvirtd",
      "libvirt responds"},
@@ -145,33 +145,33 @@ static const struct {
      "run (VMs keep running): systemctl stop libvirtd.socket libvirtd; systemctl reset-failed; systemctl "
      "enable --now libvirtd-tls.socket libvirtd",
      NULL},
-    {"AppArmor", WARNING, rules_missing,
+    {"AppArmor", WARNING, lacks_apparmor_rules,
      "add each missing rule to its file, then run: systemctl reload apparmor (the cluster setup also does "
      "this)",
      "AppArmor allows VMs to access their files"},
-    {"hook", WARNING, hook_unread,
+    {"hook", WARNING, hook_is_not_loaded,
      "restart libvirtd or virtqemud (VMs keep running): systemctl restart libvirtd; the cluster setup also "
      "does this",
      "libvirt has loaded clusterd's hook: VMs with a TPM can be live-migrated, and no VM can start with a "
      "block device that another host is using"},
-    {"libvirt-guests", WARNING, guests_handled,
+    {"libvirt-guests", WARNING, libvirt_guests_enabled,
      "run: systemctl disable libvirt-guests (the cluster setup also disables it). Do not add --now, which "
      "would stop the VMs",
      "libvirt-guests.service is disabled"},
-    {"autostart", WARNING, autostart,
+    {"autostart", WARNING, has_autostart_vms,
      "disable autostart for each VM that the cluster manages: virsh autostart --disable NAME",
      "libvirt starts no VM automatically"},
-    {"VMs at a shutdown", WARNING, auto_shutdown,
+    {"VMs at a shutdown", WARNING, has_auto_shutdown,
      "remove the auto_shutdown settings from /etc/libvirt/qemu.conf, then restart libvirt",
      "libvirt leaves VMs running at host shutdown, which lets the cluster migrate them"},
-    {"keepalive", WARNING, keepalive,
+    {"keepalive", WARNING, keepalive_is_off,
      "remove keepalive_interval from /etc/libvirt/qemu.conf, then restart libvirt",
      "libvirt's keepalive is enabled, so a migration is aborted if the target host fails"},
-    {"ports of moves", WARNING, migration_ports,
+    {"ports of moves", WARNING, has_custom_ports,
      "open these ports in the firewalls manually, or remove migration_port_min and migration_port_max from "
      "/etc/libvirt/qemu.conf",
      "incoming migrations use the default TCP ports 49152 to 49215"},
-    {"access", FAILED, is_open,
+    {"access", FAILED, allows_open_tcp,
      "close the port (systemctl disable --now libvirtd-tcp.socket), or require authentication: set auth_tcp "
      "= \"sasl\" in /etc/libvirt/libvirtd.conf",
      "libvirt accepts no unauthenticated TCP connections"},
@@ -204,7 +204,7 @@ static const struct {
      "swtpm: "},
 };
 
-static const char *value(const struct inspected *host, const void *key)
+static const char *libvirt_fact(const struct inspected *host, const void *key)
 {
     struct json_object *facts = judge_facts(host, "libvirt");
 
@@ -217,11 +217,11 @@ static const char *value(const struct inspected *host, const void *key)
     return judge_text(facts, key);
 }
 
-static void judge_same(const struct inspection *in, struct findings *f)
+static void judge_equal_settings(const struct inspection *in, struct findings *f)
 {
     for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
         char all[900];
-        unsigned n = compare_hosts(in, value, same[i].key, all, sizeof all);
+        unsigned n = compare_hosts(in, libvirt_fact, same[i].key, all, sizeof all);
 
         if (n > 0) {
             findings_add(f, n > 1 ? same[i].differs : PASSED, NULL, same[i].test,
@@ -241,7 +241,7 @@ void judge_libvirt(const struct inspection *in, struct findings *f)
             char seen[900];
 
             known += facts != NULL;
-            if (facts != NULL && tests[i].is_wrong == autostart && out_is_null(facts, "autostart")) {
+            if (facts != NULL && tests[i].is_wrong == has_autostart_vms && out_is_null(facts, "autostart")) {
                 wrong++; /* libvirt did not respond, which is already reported */
             } else if (facts != NULL && tests[i].is_wrong(facts, seen, sizeof seen)) {
                 findings_add(f, tests[i].verdict, in->host[k].host, tests[i].test, tests[i].remedy, "%s",
@@ -253,5 +253,5 @@ void judge_libvirt(const struct inspection *in, struct findings *f)
             findings_add(f, PASSED, NULL, tests[i].test, NULL, "%s", tests[i].well);
         }
     }
-    judge_same(in, f);
+    judge_equal_settings(in, f);
 }

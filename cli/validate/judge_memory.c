@@ -85,7 +85,7 @@ static bool judge_sync(const char *host, struct json_object *facts, struct findi
     return false;
 }
 
-static bool judge_errors(const char *host, struct json_object *facts, struct findings *f)
+static bool judge_ecc_errors(const char *host, struct json_object *facts, struct findings *f)
 {
     int64_t lost = out_int(facts, "uncorrected"), corrected = out_int(facts, "corrected");
 
@@ -115,7 +115,7 @@ static bool judge_slice(const char *host, struct json_object *facts, struct find
     return false;
 }
 
-static bool judge_share(const char *host, struct json_object *facts, struct findings *f)
+static bool judge_memory_setting(const char *host, struct json_object *facts, struct findings *f)
 {
     int64_t share = strtoll(judge_text(facts, "memory_mib"), NULL, 10) * MIB;
 
@@ -166,9 +166,9 @@ void judge_memory(const struct inspection *in, struct findings *f)
         fine = judge_aio(host, facts, f) && fine;
         fine = judge_space(host, facts, f) && fine;
         fine = judge_sync(host, facts, f) && fine;
-        fine = judge_errors(host, facts, f) && fine;
+        fine = judge_ecc_errors(host, facts, f) && fine;
         fine = judge_slice(host, facts, f) && fine;
-        fine = judge_share(host, facts, f) && fine;
+        fine = judge_memory_setting(host, facts, f) && fine;
         if (fine) {
             findings_add(f, PASSED, host, "memory", NULL, "%s total, %s available",
                          size_text((uint64_t)out_int(facts, "total")).text,

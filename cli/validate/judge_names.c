@@ -18,7 +18,7 @@ bool judge_is_node_name(const char *name)
     return name_valid(name) && strncmp(name, "localhost", strlen("localhost")) != 0;
 }
 
-static void judge_own(const struct inspection *in, const struct inspected *host, struct findings *f)
+static void judge_host_name(const struct inspection *in, const struct inspected *host, struct findings *f)
 {
     struct json_object *facts = judge_facts(host, "names");
     const char *name = name_of(host);
@@ -62,7 +62,7 @@ static bool has_address(const struct inspected *host, const char *address)
 }
 
 /* Returns an address that the host's name resolves to but that the host does not have, or NULL. */
-static const char *foreign(const struct inspected *host, struct json_object *found)
+static const char *wrong_resolved_address(const struct inspected *host, struct json_object *found)
 {
     struct json_object *list = out_get(found, "addresses");
 
@@ -93,7 +93,8 @@ static const char *address_of(const struct inspected *host)
 
 /* Checks how the other hosts resolve this host's name. It matters if the host has no certificate, because
  * migrations then use the name. */
-static void judge_known(const struct inspection *in, const struct inspected *host, struct findings *f)
+static void judge_name_resolution(const struct inspection *in, const struct inspected *host,
+                                  struct findings *f)
 {
     bool by_name = in->status != NULL && !out_bool(judge_facts(host, "names"), "certificate");
     struct listing unknown = LISTING_INIT, wrong = LISTING_INIT;
@@ -104,7 +105,7 @@ static void judge_known(const struct inspection *in, const struct inspected *hos
 
         for (size_t k = 0; k < out_length(names); k++) {
             struct json_object *n = json_object_array_get_idx(names, k);
-            const char *other = foreign(host, n);
+            const char *other = wrong_resolved_address(host, n);
 
             if (strcmp(judge_text(n, "host"), host->host) != 0) {
                 continue;
@@ -141,8 +142,8 @@ void judge_names(const struct inspection *in, struct findings *f)
 
     for (unsigned i = 0; i < in->hosts; i++) {
         if (judge_facts(&in->host[i], "names") != NULL) {
-            judge_own(in, &in->host[i], f);
-            judge_known(in, &in->host[i], f);
+            judge_host_name(in, &in->host[i], f);
+            judge_name_resolution(in, &in->host[i], f);
             listing_add(&all, "%s", name_of(&in->host[i]));
         }
     }

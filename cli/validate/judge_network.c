@@ -7,7 +7,7 @@
 
 #include "listing.h"
 #include "output/output.h"
-#include "ways.h"
+#include "net_paths.h"
 
 #define SLOW_US   5000 /* median round trip; a cluster needs a local network */
 #define SLOW_MBIT 1000
@@ -17,18 +17,18 @@
 /* ---- one network ---- */
 
 /* The combined probe results of all paths in one network. */
-struct seen {
+struct network_summary {
     struct listing unreached, lossy, slow, cut;
     int64_t sent, received, median_us, worst_us, mtu;
 };
 
-static void look_at(struct seen *s, const struct way *w)
+static void add_path_result(struct network_summary *s, const struct net_path *w)
 {
     int64_t sent = out_int(w->tried, "sent"), received = out_int(w->tried, "received");
     int64_t median = out_int(w->tried, "median_us"), worst = out_int(w->tried, "worst_us");
     const char *from = w->from->host, *to = w->to->host;
 
-    if (!way_reaches(w)) {
+    if (!net_path_responds(w)) {
         listing_add(&s->unreached, "%s to %s at %s", from, to, w->address);
         return;
     }
@@ -51,7 +51,8 @@ static void look_at(struct seen *s, const struct way *w)
 }
 
 /* Adds the findings for one network. `other` means that some network connects all hosts. */
-static void tell(struct seen *s, const char *network, unsigned hosts, bool other, struct findings *f)
+static void report_network(struct network_summary *s, const char *network, unsigned hosts, bool other,
+                           struct findings *f)
 {
     bool lost_much = (s->sent - s->received) * 100 > s->sent * LOST_MAX;
 
@@ -85,25 +86,25 @@ static void tell(struct seen *s, const char *network, unsigned hosts, bool other
     }
 }
 
-static bool is_whole(const struct ways *w, const char *network, const struct inspection *in)
+static bool connects_all_hosts(const struct net_paths *w, const char *network, const struct inspection *in)
 {
     unsigned reached = 0;
 
     for (size_t i = 0; i < w->n; i++) {
-        if (strcmp(w->way[i].network, network) == 0) {
-            reached += way_reaches(&w->way[i]);
+        if (strcmp(w->path[i].network, network) == 0) {
+            reached += net_path_responds(&w->path[i]);
         }
     }
     return reached >= in->hosts * (in->hosts - 1);
 }
 
-static unsigned hosts_in(const struct ways *w, const char *network, const struct inspection *in)
+static unsigned hosts_in(const struct net_paths *w, const char *network, const struct inspection *in)
 {
     unsigned n = 0;
 
     for (unsigned k = 0; k < in->hosts; k++) {
         for (size_t i = 0; i < w->n; i++) {
-            if (w->way[i].from == &in->host[k] && strcmp(w->way[i].network, network) == 0) {
+            if (w->path[i].from == &in->host[k] && strcmp(w->path[i].network, network) == 0) {
                 n++;
                 break;
             }
@@ -112,7 +113,7 @@ static unsigned hosts_in(const struct ways *w, const char *network, const struct
     return n;
 }
 
-static void judge_networks(const struct inspection *in, const struct ways *w, struct findings *f)
+static void judge_networks(const struct inspection *in, const struct net_paths *w, struct findings *f)
 {
     const char *network[NETWORKS];
     unsigned n = 0, whole = 0;
@@ -120,23 +121,23 @@ static void judge_networks(const struct inspection *in, const struct ways *w, st
     for (size_t i = 0; i < w->n && n < NETWORKS; i++) {
         unsigned k = 0;
 
-        while (k < n && strcmp(network[k], w->way[i].network) != 0) {
+        while (k < n && strcmp(network[k], w->path[i].network) != 0) {
             k++;
         }
         if (k == n) {
-            network[n++] = w->way[i].network;
-            whole += is_whole(w, w->way[i].network, in);
+            network[n++] = w->path[i].network;
+            whole += connects_all_hosts(w, w->path[i].network, in);
         }
     }
     for (unsigned k = 0; k < n; k++) {
-        struct seen s = {0};
+        struct network_summary s = {0};
 
         for (size_t i = 0; i < w->n; i++) {
-            if (strcmp(w->way[i].network, network[k]) == 0) {
-                look_at(&s, &w->way[i]);
+            if (strcmp(w->path[i].network, network[k]) == 0) {
+                add_path_result(&s, &w->path[i]);
             }
         }
-        tell(&s, network[k], hosts_in(w, network[k], in), whole > 0, f);
+        report_network(&s, network[k], hosts_in(w, network[k], in), whole > 0, f);
     }
 }
 
@@ -250,9 +251,9 @@ static void judge_host(const struct inspection *in, const struct inspected *host
 
 void judge_network(const struct inspection *in, struct findings *f)
 {
-    struct ways w;
+    struct net_paths w;
 
-    ways_init(&w, in);
+    net_paths_init(&w, in);
     for (unsigned i = 0; i < in->hosts; i++) {
         if (judge_facts(&in->host[i], "network") != NULL) {
             judge_host(in, &in->host[i], f);
@@ -265,5 +266,5 @@ void judge_network(const struct inspection *in, struct findings *f)
     }
     judge_bridges(in, f);
     judge_roles(in, f);
-    ways_fini(&w);
+    net_paths_fini(&w);
 }

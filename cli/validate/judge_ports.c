@@ -1,7 +1,7 @@
 /* judge_ports.c - checks that each host accepts connections on the ports that the cluster uses. */
 #include "listing.h"
 #include "output/output.h"
-#include "ways.h"
+#include "net_paths.h"
 
 #include <string.h>
 
@@ -52,7 +52,7 @@ static const struct firewall *firewall_of(const struct inspected *host)
 }
 
 /* Reports the ports on this host that other hosts cannot reach. Returns true if there are any. */
-static bool judge_host(const struct inspection *in, const struct ways *w, const struct inspected *host,
+static bool judge_host(const struct inspection *in, const struct net_paths *w, const struct inspected *host,
                        struct findings *f)
 {
     struct listing ports = LISTING_INIT, hosts = LISTING_INIT;
@@ -63,7 +63,7 @@ static bool judge_host(const struct inspection *in, const struct ways *w, const 
         for (unsigned i = 0; i < in->hosts; i++) {
             /* Skip a peer whose addresses are unknown, because no host listened for it. */
             if (judge_facts(&in->host[i], "network") != NULL &&
-                !ways_open(w, &in->host[i], host, openings[p].port)) {
+                !net_paths_port_is_open(w, &in->host[i], host, openings[p].port)) {
                 listing_add(&ports, "%s", openings[p].what);
                 listing_add(&hosts, "%s", in->host[i].host);
             }
@@ -81,7 +81,7 @@ static bool judge_host(const struct inspection *in, const struct ways *w, const 
     return ports.n > 0;
 }
 
-void judge_ports(const struct inspection *in, const struct ways *w, struct findings *f)
+void judge_ports(const struct inspection *in, const struct net_paths *w, struct findings *f)
 {
     unsigned closed = 0, unknown = 0;
 

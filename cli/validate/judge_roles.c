@@ -13,11 +13,11 @@ static bool has_role(struct json_object *network, const char *role)
     return out_has(out_get(network, "roles"), role);
 }
 
-static bool contains(struct json_object *network, const char *address)
+static bool network_contains(struct json_object *network, const char *address)
 {
     struct subnet s;
 
-    return subnet_parse(judge_text(network, "subnet"), &s) && subnet_has_text(&s, address);
+    return subnet_parse(judge_text(network, "subnet"), &s) && subnet_contains_text(&s, address);
 }
 
 bool judge_has_role(const struct inspection *in, const char *address, const char *role)
@@ -25,7 +25,7 @@ bool judge_has_role(const struct inspection *in, const char *address, const char
     for (size_t i = 0; i < out_length(in->networks); i++) {
         struct json_object *network = json_object_array_get_idx(in->networks, i);
 
-        if (has_role(network, role) && (address == NULL || contains(network, address))) {
+        if (has_role(network, role) && (address == NULL || network_contains(network, address))) {
             return true;
         }
     }
@@ -43,7 +43,7 @@ static struct json_object *address_in(struct json_object *facts, struct json_obj
     struct json_object *list = out_get(facts, "addresses");
 
     for (size_t i = 0; i < out_length(list); i++) {
-        if (contains(network, judge_text(json_object_array_get_idx(list, i), "address"))) {
+        if (network_contains(network, judge_text(json_object_array_get_idx(list, i), "address"))) {
             return json_object_array_get_idx(list, i);
         }
     }

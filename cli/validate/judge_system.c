@@ -134,7 +134,7 @@ static void judge_corosync(const struct inspected *h, const struct ring *ring, s
     }
 }
 
-static const char *identity(const struct inspected *host, const void *x)
+static const char *host_identifier(const struct inspected *host, const void *x)
 {
     const char *const *member = x; /* topic, key */
     struct json_object *facts = judge_facts(host, member[0]);
@@ -147,10 +147,10 @@ static bool judge_clones(const struct inspection *in, const char *const member[2
                          enum verdict verdict, const char *what, const char *remedy, struct findings *f)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
-        const char *a = identity(&in->host[i], member);
+        const char *a = host_identifier(&in->host[i], member);
 
         for (unsigned k = i + 1; k < in->hosts && a != NULL; k++) {
-            const char *b = identity(&in->host[k], member);
+            const char *b = host_identifier(&in->host[k], member);
 
             if (b != NULL && strcmp(a, b) == 0) {
                 findings_add(f, verdict, NULL, test, remedy, "%s and %s have the same %s", in->host[i].host,

@@ -8,7 +8,7 @@ void judge_timing(const struct inspection *in, struct findings *f)
 {
     struct times t;
 
-    timing_look(in, &t);
+    timing_collect(in, &t);
     for (unsigned i = 0; i < t.n; i++) {
         const struct time_row *r = &t.row[i];
 

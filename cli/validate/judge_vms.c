@@ -58,7 +58,7 @@ static unsigned judge_plan(struct findings *f, struct json_object *plan, const c
 
 /* Lists the hosts that do not support this CPU model, such as "node2, node3". Skips hosts whose models are
  * unknown. */
-static const char *lacking(const struct inspection *in, const char *model, char out[256])
+static const char *hosts_lacking_model(const struct inspection *in, const char *model, char out[256])
 {
     size_t len = 0;
 
@@ -75,7 +75,7 @@ static const char *lacking(const struct inspection *in, const char *model, char 
 }
 
 /* Whether the hosts offer different CPU features to VMs that use the host's CPU model. */
-static bool hosts_differ(const struct inspection *in)
+static bool cpu_features_differ(const struct inspection *in)
 {
     struct json_object *first = NULL;
 
@@ -109,13 +109,13 @@ static void judge_models(const struct inspection *in, struct findings *f)
             if (n++ < NAMES_MAX && len < sizeof names) {
                 len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? ", " : "", vm);
             }
-        } else if (lacking(in, model, hosts)[0] != '\0') {
+        } else if (hosts_lacking_model(in, model, hosts)[0] != '\0') {
             findings_add(f, WARNING, NULL, "processor", remedy,
                          "VM '%s' uses CPU model %s and cannot run on %s, where that model is not supported",
                          vm, model, hosts);
         }
     }
-    if (n > 0 && hosts_differ(in)) {
+    if (n > 0 && cpu_features_differ(in)) {
         findings_add(f, WARNING, NULL, "processor", remedy,
                      "%u VMs use their host's CPU model, but the hosts have different CPUs, so live "
                      "migration is not always possible: %s%s",

@@ -10,7 +10,7 @@
 #include "output/output.h"
 #include "cli.h"
 
-#define FOLDER        "/var/lib/clusterd/volumes/"
+#define VOLUME_PREFIX "/var/lib/clusterd/volumes/"
 #define STAMP_OLD_S   300 /* stamps are rewritten about once a minute, and NFS may cache them */
 #define WRITE_SLOW_US 20000
 #define WRITE_HANG_US 1000000
@@ -43,7 +43,7 @@ static struct json_object *source_of(const struct inspected *host, const char *p
 
 static const char *name_of(const char *path)
 {
-    return strncmp(path, FOLDER, strlen(FOLDER)) == 0 ? path + strlen(FOLDER) : path;
+    return strncmp(path, VOLUME_PREFIX, strlen(VOLUME_PREFIX)) == 0 ? path + strlen(VOLUME_PREFIX) : path;
 }
 
 static bool has_option(const char *options, const char *option)
@@ -111,7 +111,7 @@ static bool judge_writes(const char *host, const char *name, struct json_object 
 }
 
 /* Warns if the volume is nearly full, using the same threshold as `status`. */
-static bool judge_room(const char *host, const char *name, struct json_object *m, struct findings *f)
+static bool judge_free_space(const char *host, const char *name, struct json_object *m, struct findings *f)
 {
     int64_t size = out_int(m, "size"), free = out_int(m, "free");
 
@@ -148,7 +148,7 @@ static bool judge_exposed(const char *host, const char *name, struct json_object
     if (found != NULL) {
         findings_add(
             f, WARNING, host, name,
-            cli_format("run on one node: find " FOLDER
+            cli_format("run on one node: find " VOLUME_PREFIX
                        "%s -type f -size +127k ! -iname '*.iso' ! -path '*/.*' %s {} +",
                        name, fix)
                 .text,
@@ -183,7 +183,7 @@ static bool judge_mount(const char *host, const char *name, struct json_object *
     }
     fine = judge_options(host, name, m, f);
     fine = judge_writes(host, name, m, f) && fine;
-    fine = judge_room(host, name, m, f) && fine;
+    fine = judge_free_space(host, name, m, f) && fine;
     fine = judge_exposure(host, name, m, f) && fine;
     return judge_lease(host, name, m, f) && fine;
 }
@@ -206,19 +206,19 @@ static bool same_stamps(struct json_object *a, struct json_object *b)
 }
 
 /* Returns the volume as the host sees it: clusterd's mount, or else the volume's source. */
-static struct json_object *view_of(const struct inspected *host, const char *path)
+static struct json_object *volume_on_host(const struct inspected *host, const char *path)
 {
     return mount_at(host, path) != NULL ? mount_at(host, path) : source_of(host, path);
 }
 
-static bool judge_same(const struct inspection *in, const char *path, struct findings *f)
+static bool judge_same_storage(const struct inspection *in, const char *path, struct findings *f)
 {
     const struct inspected *first = NULL;
     struct json_object *known = NULL;
     bool fine = true;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        struct json_object *stamps = out_get(view_of(&in->host[i], path), "stamps");
+        struct json_object *stamps = out_get(volume_on_host(&in->host[i], path), "stamps");
 
         if (stamps != NULL && first == NULL) {
             first = &in->host[i];
@@ -240,14 +240,14 @@ static bool is_exclusive(const struct inspection *in, const char *path)
     return strcmp(judge_text(find_path(in->volumes, path), "type"), "exclusive") == 0;
 }
 
-static bool judge_everywhere(const struct inspection *in, const char *path, struct findings *f)
+static bool judge_mounted_everywhere(const struct inspection *in, const char *path, struct findings *f)
 {
     bool volume = name_of(path) != path, fine = true;
 
     for (unsigned i = 0; i < in->hosts && !is_exclusive(in, path); i++) {
         const struct inspected *host = &in->host[i];
 
-        if (judge_facts(host, "volumes") != NULL && view_of(host, path) == NULL) {
+        if (judge_facts(host, "volumes") != NULL && volume_on_host(host, path) == NULL) {
             findings_add(f, volume ? FAILED : WARNING, host->host, name_of(path),
                          volume
                              ? cli_format("see why the host cannot use the volume: clusterctl volume show %s",
@@ -287,9 +287,9 @@ static bool judge_locks(const struct inspection *in, const char *path, struct fi
 static void judge_path(const struct inspection *in, const char *path, struct findings *f)
 {
     int64_t slowest = 0, free = 0, size = 0;
-    bool fine = judge_everywhere(in, path, f);
+    bool fine = judge_mounted_everywhere(in, path, f);
 
-    fine = judge_same(in, path, f) && fine;
+    fine = judge_same_storage(in, path, f) && fine;
     fine = judge_locks(in, path, f) && fine;
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *m = mount_at(&in->host[i], path);
@@ -311,7 +311,7 @@ static void judge_path(const struct inspection *in, const char *path, struct fin
 }
 
 /* Whether no earlier host has this mount, so that each path is checked only once. */
-static bool is_first(const struct inspection *in, unsigned host, const char *path)
+static bool is_first_host_with_mount(const struct inspection *in, unsigned host, const char *path)
 {
     for (unsigned i = 0; i < host; i++) {
         if (mount_at(&in->host[i], path) != NULL) {
@@ -333,7 +333,7 @@ static unsigned judge_mounts(const struct inspection *in, bool volumes, struct f
         for (size_t k = 0; k < out_length(mounts); k++) {
             const char *path = judge_text(json_object_array_get_idx(mounts, k), "path");
 
-            if ((name_of(path) != path) == volumes && is_first(in, i, path)) {
+            if ((name_of(path) != path) == volumes && is_first_host_with_mount(in, i, path)) {
                 judge_path(in, path, f);
                 n++;
             }
@@ -344,7 +344,7 @@ static unsigned judge_mounts(const struct inspection *in, bool volumes, struct f
 
 /* Checks a device or network volume. These have no mount, so the result comes from clusterd's own
  * monitoring. */
-static void judge_bare(struct json_object *v, struct findings *f)
+static void judge_unmounted_type(struct json_object *v, struct findings *f)
 {
     bool served = strcmp(judge_text(v, "type"), "network") == 0,
          online = strcmp(judge_text(v, "state"), "online") == 0;
@@ -381,9 +381,9 @@ static unsigned judge_missing(const struct inspection *in, struct findings *f)
         struct json_object *v = json_object_array_get_idx(volumes, i);
 
         if (strcmp(judge_text(v, "type"), "device") == 0 || strcmp(judge_text(v, "type"), "network") == 0) {
-            judge_bare(v, f);
+            judge_unmounted_type(v, f);
             n++;
-        } else if (is_first(in, in->hosts, judge_text(v, "path"))) {
+        } else if (is_first_host_with_mount(in, in->hosts, judge_text(v, "path"))) {
             findings_add(
                 f, FAILED, NULL, judge_text(v, "name"),
                 "mount the storage on the hosts; the nodes then bring the volume online automatically",

@@ -7,7 +7,7 @@
 #include "output/output.h"
 
 /* Describes the host's first watchdog device, which is the first that the kernel registered. */
-static const char *device(const struct inspected *host, const void *x)
+static const char *describe_watchdog(const struct inspected *host, const void *x)
 {
     static char text[2][200];
     static unsigned next;
@@ -39,7 +39,7 @@ void judge_watchdog(const struct inspection *in, struct findings *f)
 {
     char all[900];
 
-    if (compare_hosts(in, device, NULL, all, sizeof all) > 0) {
+    if (compare_hosts(in, describe_watchdog, NULL, all, sizeof all) > 0) {
         findings_add(f, PASSED, NULL, "watchdog", NULL,
                      "%s; clusterd uses a watchdog only on hosts where it is configured in clusterd.conf",
                      all);

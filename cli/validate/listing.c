@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SHOWN_MAX 8
-#define ROOM      24 /* reserved for " and N more" */
+#define SHOWN_MAX   8
+#define SUFFIX_SIZE 24 /* reserved for " and N more" */
 
 /* Whether the text already contains this item. */
-static bool has(const struct listing *l, const char *one)
+static bool has_item(const struct listing *l, const char *one)
 {
     size_t n = strlen(one);
 
@@ -30,10 +30,10 @@ void listing_add(struct listing *l, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(one, sizeof one, fmt, ap);
     va_end(ap);
-    if (one[0] == '\0' || has(l, one)) {
+    if (one[0] == '\0' || has_item(l, one)) {
         return;
     }
-    if (l->more > 0 || l->n == SHOWN_MAX || len + strlen(one) + ROOM > sizeof l->text) {
+    if (l->more > 0 || l->n == SHOWN_MAX || len + strlen(one) + SUFFIX_SIZE > sizeof l->text) {
         l->more++;
     } else {
         (void)snprintf(l->text + len, sizeof l->text - len, "%s%s", l->n++ > 0 ? ", " : "", one);

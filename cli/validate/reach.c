@@ -6,14 +6,14 @@
 
 #define SECONDS 6
 
-static struct json_object *addresses(const struct inspected *host)
+static struct json_object *host_addresses(const struct inspected *host)
 {
     return out_get(judge_facts(host, "network"), "addresses");
 }
 
-static bool has(const struct inspected *host, const char *key, const char *text)
+static bool has_address_with(const struct inspected *host, const char *key, const char *text)
 {
-    struct json_object *list = addresses(host);
+    struct json_object *list = host_addresses(host);
 
     for (size_t i = 0; i < out_length(list); i++) {
         struct json_object *a = json_object_array_get_idx(list, i);
@@ -27,43 +27,44 @@ static bool has(const struct inspected *host, const char *key, const char *text)
 
 /* Whether the address is worth probing. Excludes host-internal addresses, and addresses that several hosts
  * have, as on bridges for VMs and containers. */
-static bool is_its_own(const struct inspection *in, struct json_object *address)
+static bool is_unique_address(const struct inspection *in, struct json_object *address)
 {
     unsigned have = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
-        have += has(&in->host[i], "address", judge_text(address, "address"));
+        have += has_address_with(&in->host[i], "address", judge_text(address, "address"));
     }
     return have == 1 && !out_bool(address, "inner");
 }
 
 /* Returns the host's addresses to probe: those in networks that `from` is also on, or all if `from` is
  * NULL. */
-static struct json_object *choose(const struct inspection *in, const struct inspected *host,
-                                  const struct inspected *from)
+static struct json_object *addresses_to_probe(const struct inspection *in, const struct inspected *host,
+                                              const struct inspected *from)
 {
-    struct json_object *all = addresses(host), *chosen = json_object_new_array();
+    struct json_object *all = host_addresses(host), *chosen = json_object_new_array();
 
     for (size_t i = 0; i < out_length(all); i++) {
         struct json_object *a = json_object_array_get_idx(all, i);
 
-        if (is_its_own(in, a) && (from == NULL || has(from, "network", judge_text(a, "network")))) {
+        if (is_unique_address(in, a) &&
+            (from == NULL || has_address_with(from, "network", judge_text(a, "network")))) {
             append_json(chosen, json_object_get(out_get(a, "address")));
         }
     }
     return chosen;
 }
 
-static struct json_object *party(const struct inspection *in, const struct inspected *host,
-                                 const struct inspected *from)
+static struct json_object *describe_probe_host(const struct inspection *in, const struct inspected *host,
+                                               const struct inspected *from)
 {
     struct json_object *o = json_object_new_object(), *names = json_object_new_array();
-    struct json_object *chosen = choose(in, host, from), *known = judge_facts(host, "names");
+    struct json_object *chosen = addresses_to_probe(in, host, from), *known = judge_facts(host, "names");
     const char *name = judge_text(known, "name"), *libvirt = judge_text(known, "libvirt");
 
     if (out_length(chosen) == 0 && from != NULL) {
         json_object_put(chosen);
-        chosen = choose(in, host, NULL);
+        chosen = addresses_to_probe(in, host, NULL);
     }
     if (known != NULL) {
         append_text(names, name);
@@ -84,10 +85,10 @@ struct json_object *reach_request(const struct inspection *in, const struct insp
 
     put_int(o, "id", id);
     put_int(o, "seconds", SECONDS);
-    put_json(o, "self", party(in, self, NULL));
+    put_json(o, "self", describe_probe_host(in, self, NULL));
     for (unsigned i = 0; i < in->hosts; i++) {
         if (&in->host[i] != self && in->host[i].facts != NULL) {
-            append_json(peers, party(in, &in->host[i], self));
+            append_json(peers, describe_probe_host(in, &in->host[i], self));
         }
     }
     put_json(o, "peers", peers);

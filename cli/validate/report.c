@@ -36,16 +36,16 @@ struct json_object *report_document(const struct validation *v)
 
 /* ---- text ---- */
 
-static bool same(struct json_object *a, struct json_object *b, const char *key)
+static bool same_member(struct json_object *a, struct json_object *b, const char *key)
 {
     return strcmp(out_text(a, key), out_text(b, key)) == 0;
 }
 
 /* Whether two per-host results are identical apart from the host, so that they can be merged. */
-static bool is_alike(struct json_object *a, struct json_object *b)
+static bool is_same_result(struct json_object *a, struct json_object *b)
 {
-    return !out_is_null(a, "host") && !out_is_null(b, "host") && same(a, b, "result") && same(a, b, "test") &&
-           same(a, b, "seen") && same(a, b, "remedy");
+    return !out_is_null(a, "host") && !out_is_null(b, "host") && same_member(a, b, "result") &&
+           same_member(a, b, "test") && same_member(a, b, "seen") && same_member(a, b, "remedy");
 }
 
 /* Prints the prefix for test i and all later identical results, such as " ! node1, node2: ". Returns false
@@ -55,7 +55,7 @@ static bool print_hosts(struct json_object *tests, size_t i, enum colour mark)
     struct json_object *t = json_object_array_get_idx(tests, i);
 
     for (size_t k = 0; k < i; k++) {
-        if (is_alike(json_object_array_get_idx(tests, k), t)) {
+        if (is_same_result(json_object_array_get_idx(tests, k), t)) {
             return false;
         }
     }
@@ -63,7 +63,7 @@ static bool print_hosts(struct json_object *tests, size_t i, enum colour mark)
     for (size_t k = i; k < out_length(tests) && !out_is_null(t, "host"); k++) {
         struct json_object *other = json_object_array_get_idx(tests, k);
 
-        if (is_alike(t, other)) {
+        if (is_same_result(t, other)) {
             printf("%s%s", k == i ? "" : ", ", out_text(other, "host"));
         }
     }

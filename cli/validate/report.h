@@ -12,6 +12,6 @@ struct json_object *report_document(const struct validation *v);
 /* Prints the failures, then the warnings. With `all`, also prints the passed tests. */
 void report_print(struct json_object *document, bool all);
 /* Writes a self-contained HTML page. Returns 0, or the code of the printed error. */
-int report_write(struct cli *c, struct json_object *document, const char *path);
+int report_write_html(struct cli *c, struct json_object *document, const char *path);
 
 #endif

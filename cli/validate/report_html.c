@@ -35,7 +35,7 @@ static bool put_xml(struct json_object *document, int fd)
 }
 
 /* Runs the program to completion; the program limits itself to one minute. Returns true on success. */
-static bool run(int in, int out)
+static bool run_page_program(int in, int out)
 {
     char *const argv[] = {(char *)(uintptr_t)CLUSTERD_PAGE_PROGRAM, NULL};
     posix_spawn_file_actions_t a;
@@ -52,10 +52,11 @@ static bool run(int in, int out)
 }
 
 /* Returns the HTML text (owned by the caller), or NULL on failure. */
-static char *page(struct json_object *document, size_t *size)
+static char *render_html(struct json_object *document, size_t *size)
 {
     int in = memfd_create("validation", MFD_CLOEXEC), out = memfd_create("page", MFD_CLOEXEC);
-    bool good = in >= 0 && out >= 0 && put_xml(document, in) && run(in, out) && lseek(out, 0, SEEK_SET) == 0;
+    bool good = in >= 0 && out >= 0 && put_xml(document, in) && run_page_program(in, out) &&
+                lseek(out, 0, SEEK_SET) == 0;
     char *text = good ? read_all(out, PAGE_MAX, size) : NULL;
 
     if (in >= 0) {
@@ -67,11 +68,11 @@ static char *page(struct json_object *document, size_t *size)
     return text;
 }
 
-int report_write(struct cli *c, struct json_object *document, const char *path)
+int report_write_html(struct cli *c, struct json_object *document, const char *path)
 {
     size_t size = 0;
     int rc = 0;
-    char *text = page(document, &size);
+    char *text = render_html(document, &size);
     FILE *f;
     bool good;
 

@@ -11,7 +11,7 @@
 #define SAFE_MTU          1280 /* assumed where full-size packets are lost */
 
 /* Returns a member clamped to 0..most, because another host's reply may contain any number. */
-static unsigned bounded(struct json_object *o, const char *key, int64_t most)
+static unsigned clamped_member(struct json_object *o, const char *key, int64_t most)
 {
     int64_t value = out_int(o, key);
 
@@ -26,8 +26,10 @@ static void measure_host(const struct inspected *host, struct json_object *addre
 
     for (size_t i = 0; i < out_length(peers); i++) {
         struct json_object *p = json_object_array_get_idx(peers, i);
-        unsigned pings = bounded(p, "sent", UINT16_MAX), replies = bounded(p, "received", pings);
-        unsigned round_trip = bounded(p, "median_us", ROUND_TRIP_MAX_US), mtu = bounded(p, "mtu", MTU_MAX);
+        unsigned pings = clamped_member(p, "sent", UINT16_MAX),
+                 replies = clamped_member(p, "received", pings);
+        unsigned round_trip = clamped_member(p, "median_us", ROUND_TRIP_MAX_US),
+                 mtu = clamped_member(p, "mtu", MTU_MAX);
 
         if (replies == 0 || !out_has(addresses, judge_text(p, "address"))) {
             continue; /* a firewall that drops all pings says nothing about the link's quality */
@@ -62,7 +64,8 @@ static unsigned corosync_round_trip_us(const struct inspection *in)
 
         for (size_t k = 0; k < out_length(links); k++) {
             struct json_object *link = json_object_array_get_idx(links, k);
-            unsigned us = out_bool(link, "connected") ? bounded(link, "latency_us", ROUND_TRIP_MAX_US) : 0;
+            unsigned us =
+                out_bool(link, "connected") ? clamped_member(link, "latency_us", ROUND_TRIP_MAX_US) : 0;
 
             slowest = MAX(slowest, us);
         }

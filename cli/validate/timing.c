@@ -18,16 +18,16 @@
 #define COROSYNC "/etc/corosync/corosync.conf"
 
 /* clusterd's defaults (see clusterd(8)) and built-in limits. */
-#define ELECTION_MS 400
-#define COMMIT_MS   2000
-#define LOCKS_MS    360000 /* how long a start waits for a failed host's locks */
-#define LOOKS       3      /* a fence agent makes three requests: status, off, status */
+#define ELECTION_MS    400
+#define COMMIT_MS      2000
+#define LOCKS_MS       360000 /* how long a start waits for a failed host's locks */
+#define FENCE_REQUESTS 3      /* a fence agent makes three requests: status, off, status */
 
 /* ---- rows ---- */
 
-static struct time_row *add(struct times *t, int64_t ms, const char *set, const char *name, ...)
+static struct time_row *add_row(struct times *t, int64_t ms, const char *set, const char *name, ...)
     __attribute__((format(printf, 4, 5)));
-static struct time_row *add(struct times *t, int64_t ms, const char *set, const char *name, ...)
+static struct time_row *add_row(struct times *t, int64_t ms, const char *set, const char *name, ...)
 {
     struct time_row *r = &t->row[t->n < TIMES_MAX ? t->n++ : TIMES_MAX - 1];
     va_list ap;
@@ -43,9 +43,9 @@ static struct time_row *add(struct times *t, int64_t ms, const char *set, const 
 }
 
 /* Sets the title of a row that is not named after a setting. */
-static struct time_row *titled(struct time_row *r, const char *title, ...)
+static struct time_row *set_title(struct time_row *r, const char *title, ...)
     __attribute__((format(printf, 2, 3)));
-static struct time_row *titled(struct time_row *r, const char *title, ...)
+static struct time_row *set_title(struct time_row *r, const char *title, ...)
 {
     va_list ap;
 
@@ -56,9 +56,10 @@ static struct time_row *titled(struct time_row *r, const char *title, ...)
 }
 
 /* Records a row's bound and its reason. If `holds` is false, the row becomes a warning with `remedy`. */
-static void must(struct time_row *r, bool holds, const char *remedy, const char *why, const char *bound, ...)
-    __attribute__((format(printf, 5, 6)));
-static void must(struct time_row *r, bool holds, const char *remedy, const char *why, const char *bound, ...)
+static void require_bound(struct time_row *r, bool holds, const char *remedy, const char *why,
+                          const char *bound, ...) __attribute__((format(printf, 5, 6)));
+static void require_bound(struct time_row *r, bool holds, const char *remedy, const char *why,
+                          const char *bound, ...)
 {
     va_list ap;
 
@@ -73,14 +74,14 @@ static void must(struct time_row *r, bool holds, const char *remedy, const char 
 }
 
 /* Adds a row for a bound that clusterd also enforces when an option is set (core/timing.h). */
-static void put(struct times *t, const char *set, const struct time_order *o)
+static void add_enforced_bound(struct times *t, const char *set, const struct timing_constraint *o)
 {
-    must(add(t, o->ms, set, "%s", o->name), o->holds, o->remedy, o->why, "%s", o->bound);
+    require_bound(add_row(t, o->ms, set, "%s", o->name), o->holds, o->remedy, o->why, "%s", o->bound);
 }
 
 /* ---- reading the values ---- */
 
-static int64_t number(struct json_object *o, const char *key)
+static int64_t member_as_int(struct json_object *o, const char *key)
 {
     struct json_object *value = out_get(o, key);
 
@@ -89,13 +90,13 @@ static int64_t number(struct json_object *o, const char *key)
 
 /* Returns the largest value of all hosts, using `dflt` for a host that has not set it. Returns 0 if no
  * host reported. */
-static int64_t greatest(const struct inspection *in, const char *key, int64_t dflt)
+static int64_t max_over_hosts(const struct inspection *in, const char *key, int64_t dflt)
 {
     int64_t most = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
         struct json_object *facts = judge_facts(&in->host[i], "timing");
-        int64_t ms = number(facts, key);
+        int64_t ms = member_as_int(facts, key);
 
         ms = ms == 0 && facts != NULL ? dflt : ms;
         most = ms > most ? ms : most;
@@ -109,7 +110,7 @@ int64_t timing_option(struct json_object *options, const char *key)
         struct json_object *o = json_object_array_get_idx(options, i);
 
         if (strcmp(judge_text(o, "key"), key) == 0) {
-            return number(o, "value");
+            return member_as_int(o, "value");
         }
     }
     return 0;
@@ -119,32 +120,34 @@ int64_t timing_option(struct json_object *options, const char *key)
 
 /* Checks the token and consensus timeouts. Returns the time that corosync needs to detect a failed host,
  * or 0 if unknown. */
-static int64_t look_at_ring(const struct inspection *in, struct times *t)
+static int64_t check_token(const struct inspection *in, struct times *t)
 {
-    int64_t token = greatest(in, "token_ms", 0), consensus = greatest(in, "consensus_ms", 0);
+    int64_t token = max_over_hosts(in, "token_ms", 0), consensus = max_over_hosts(in, "consensus_ms", 0);
 
     if (token == 0 || consensus == 0) {
         return 0;
     }
-    must(add(t, token, COROSYNC, "token"), 6 * token <= 5 * consensus,
-         "remove the consensus setting from corosync.conf",
-         "the token timeout must expire well before the consensus timeout, or corosync may not agree on a "
-         "new membership",
-         "at most 5/6 of consensus (%s)", duration_text(consensus).text);
+    require_bound(
+        add_row(t, token, COROSYNC, "token"), 6 * token <= 5 * consensus,
+        "remove the consensus setting from corosync.conf",
+        "the token timeout must expire well before the consensus timeout, or corosync may not agree on a "
+        "new membership",
+        "at most 5/6 of consensus (%s)", duration_text(consensus).text);
     /* released wording: the name is the test's id */
-    must(titled(add(t, token + consensus, "token + consensus", "a dead host is out of the ring"),
-                "failure detection"),
-         true, NULL,
-         "corosync needs this long to remove a failed host from the membership; the cluster makes no "
-         "decisions until then",
-         "%s", "");
+    require_bound(
+        set_title(add_row(t, token + consensus, "token + consensus", "a dead host is out of the ring"),
+                  "failure detection"),
+        true, NULL,
+        "corosync needs this long to remove a failed host from the membership; the cluster makes no "
+        "decisions until then",
+        "%s", "");
     return token + consensus;
 }
 
 /* corosync sends on a dead link until it has declared that link dead. The token must outlast that. */
-static void look_at_links(const struct inspection *in, struct times *t)
+static void check_link_timeout(const struct inspection *in, struct times *t)
 {
-    int64_t token = greatest(in, "token_ms", 0), timeout = greatest(in, "link_timeout_ms", 0);
+    int64_t token = max_over_hosts(in, "token_ms", 0), timeout = max_over_hosts(in, "link_timeout_ms", 0);
     char remedy[200];
 
     if (token == 0 || timeout == 0) {
@@ -155,75 +158,79 @@ static void look_at_links(const struct inspection *in, struct times *t)
         "on every node, in each 'interface' section of corosync.conf, set knet_ping_timeout: %" PRId64
         " and knet_ping_interval: %" PRId64 "; then run: corosync-cfgtool -R",
         token * 2 / 5, token / 5);
-    must(add(t, timeout, COROSYNC, "knet_ping_timeout"), 2 * timeout <= token, remedy,
-         "if knet_ping_timeout is too long, the failure of one network can get a healthy node fenced even "
-         "though another network still works",
-         "at most half of token (%s)", duration_text(token).text);
+    require_bound(
+        add_row(t, timeout, COROSYNC, "knet_ping_timeout"), 2 * timeout <= token, remedy,
+        "if knet_ping_timeout is too long, the failure of one network can get a healthy node fenced even "
+        "though another network still works",
+        "at most half of token (%s)", duration_text(token).text);
 }
 
 /* The token passes through every node, so its timeout must suit the node count and the network. */
-static void look_at_rotation(const struct inspection *in, const struct ring *r, struct times *t)
+static void check_token_rotation(const struct inspection *in, const struct ring *r, struct times *t)
 {
-    int64_t token = greatest(in, "token_ms", 0);
+    int64_t token = max_over_hosts(in, "token_ms", 0);
 
     if (token != 0 && r->nodes > 1) {
-        must(add(t, token, COROSYNC, "token for this network"), token >= r->proposed.least_ms, r->remedy,
-             "if the token timeout is too short, corosync drops healthy nodes, and they are fenced",
-             "at least %s (%u nodes, round trip %.2f ms, packet loss %u %%)",
-             duration_text(r->proposed.least_ms).text, r->nodes, r->network.round_trip_us / 1e3,
-             r->network.loss_percent);
+        require_bound(add_row(t, token, COROSYNC, "token for this network"), token >= r->proposed.least_ms,
+                      r->remedy,
+                      "if the token timeout is too short, corosync drops healthy nodes, and they are fenced",
+                      "at least %s (%u nodes, round trip %.2f ms, packet loss %u %%)",
+                      duration_text(r->proposed.least_ms).text, r->nodes, r->network.round_trip_us / 1e3,
+                      r->network.loss_percent);
     }
 }
 
 /* Unlike the token timeout, send_join does not grow when nodes are added. */
-static void look_at_joins(const struct inspection *in, const struct ring *r, struct times *t)
+static void check_send_join(const struct inspection *in, const struct ring *r, struct times *t)
 {
-    int64_t send_join = greatest(in, "send_join_ms", 0);
+    int64_t send_join = max_over_hosts(in, "send_join_ms", 0);
     char remedy[200];
 
-    if (r->proposed.send_join == 0 || greatest(in, "join_ms", 0) == 0) {
+    if (r->proposed.send_join == 0 || max_over_hosts(in, "join_ms", 0) == 0) {
         return; /* not needed, or not reported by an older node */
     }
     (void)snprintf(remedy, sizeof remedy,
                    "on all hosts, set join: %u and send_join: %u in the totem section of corosync.conf, then "
                    "run: corosync-cfgtool -R",
                    r->proposed.join, r->proposed.send_join);
-    must(add(t, send_join, COROSYNC, "send_join"), send_join > 0, remedy,
-         "if all nodes of a large cluster send their join messages simultaneously, some are lost and the "
-         "membership forms slowly",
-         "more than 0 with %u nodes", r->nodes);
+    require_bound(
+        add_row(t, send_join, COROSYNC, "send_join"), send_join > 0, remedy,
+        "if all nodes of a large cluster send their join messages simultaneously, some are lost and the "
+        "membership forms slowly",
+        "more than 0 with %u nodes", r->nodes);
 }
 
-static void look_at_journal(const struct inspection *in, struct times *t)
+static void check_election(const struct inspection *in, struct times *t)
 {
-    int64_t election = greatest(in, "election_ms", ELECTION_MS),
-            commit = greatest(in, "commit_ms", election > ELECTION_MS ? 5 * election : COMMIT_MS);
+    int64_t election = max_over_hosts(in, "election_ms", ELECTION_MS),
+            commit = max_over_hosts(in, "commit_ms", election > ELECTION_MS ? 5 * election : COMMIT_MS);
 
     if (election > 0) {
-        must(add(t, election, CLUSTERD, "election_ms"), election < commit,
-             "remove election_ms and commit_ms from clusterd.conf",
-             "the wait before the nodes replace an unresponsive coordinator (election_ms) must be shorter "
-             "than the time that a coordinator has to store a change (commit_ms)",
-             "less than commit_ms (%s)", duration_text(commit).text);
+        require_bound(
+            add_row(t, election, CLUSTERD, "election_ms"), election < commit,
+            "remove election_ms and commit_ms from clusterd.conf",
+            "the wait before the nodes replace an unresponsive coordinator (election_ms) must be shorter "
+            "than the time that a coordinator has to store a change (commit_ms)",
+            "less than commit_ms (%s)", duration_text(commit).text);
     }
 }
 
 /* ---- loss of quorum ---- */
 
-static void look_at_quorum(const struct inspection *in, struct times *t, int64_t ring)
+static void check_no_quorum_timeout(const struct inspection *in, struct times *t, int64_t ring)
 {
     int64_t all = timing_option(in->options, "no_quorum_timeout_ms");
-    struct time_order o;
+    struct timing_constraint o;
 
     if (all != 0 && ring != 0) {
-        timing_quorum(&o, all, ring);
-        put(t, "cluster option", &o);
+        timing_check_quorum(&o, all, ring);
+        add_enforced_bound(t, "cluster option", &o);
     }
 }
 
 /* Checks each VM with a longer stop_timeout_ms than the default, because a node without quorum might kill
  * it during its shutdown. */
-static void look_at_stops(const struct inspection *in, struct times *t)
+static void check_stop_timeouts(const struct inspection *in, struct times *t)
 {
     int64_t share = FORCE_PERCENT - BEGIN_PERCENT,
             room = timing_option(in->options, "no_quorum_timeout_ms") * share / 100;
@@ -238,22 +245,23 @@ static void look_at_stops(const struct inspection *in, struct times *t)
         if (room != 0 && ms > dflt.stop_timeout_ms) {
             (void)snprintf(remedy, sizeof remedy, "clusterctl option set no_quorum_timeout_ms=%" PRId64,
                            ms * 100 / share);
-            must(add(t, ms, "VM setting", "stop_timeout_ms of %.60s", json_object_iter_peek_name(&it)),
-                 ms <= room, remedy,
-                 "a node that loses quorum kills its VMs when this percentage of no_quorum_timeout_ms has "
-                 "passed, even if a guest is still shutting down",
-                 "at most %s, %" PRId64 " %% of no_quorum_timeout_ms", duration_text(room).text, share);
+            require_bound(
+                add_row(t, ms, "VM setting", "stop_timeout_ms of %.60s", json_object_iter_peek_name(&it)),
+                ms <= room, remedy,
+                "a node that loses quorum kills its VMs when this percentage of no_quorum_timeout_ms has "
+                "passed, even if a guest is still shutting down",
+                "at most %s, %" PRId64 " %% of no_quorum_timeout_ms", duration_text(room).text, share);
         }
     }
 }
 
-static void look_at_grace(const struct inspection *in, struct times *t)
+static void check_restart_grace(const struct inspection *in, struct times *t)
 {
-    struct time_order o;
+    struct timing_constraint o;
 
     if (out_length(in->options) > 0) {
-        timing_grace(&o, timing_option(in->options, "restart_grace_ms"));
-        put(t, "cluster option", &o);
+        timing_check_grace(&o, timing_option(in->options, "restart_grace_ms"));
+        add_enforced_bound(t, "cluster option", &o);
     }
 }
 
@@ -284,37 +292,38 @@ static int64_t watchdog_ms(const struct inspection *in, const char *node)
             struct json_object *d = watchdog_at(out_get(judge_facts(&in->host[i], "watchdog"), "devices"),
                                                 judge_text(timing, "watchdog"));
 
-            return 1000 * number(d, "timeout") * watchdog_expiries(judge_text(d, "identity"));
+            return 1000 * member_as_int(d, "timeout") * watchdog_expiries(judge_text(d, "identity"));
         }
     }
     return 0;
 }
 
-static void look_at_watchdogs(const struct inspection *in, struct times *t)
+static void check_watchdogs(const struct inspection *in, struct times *t)
 {
     struct json_object *nodes = out_get(in->status, "nodes");
 
     for (size_t i = 0; i < out_length(nodes); i++) {
         struct json_object *n = json_object_array_get_idx(nodes, i);
         const char *name = judge_text(n, "name");
-        int64_t takeover = number(n, "takeover_ms"), dog = watchdog_ms(in, name),
+        int64_t takeover = member_as_int(n, "takeover_ms"), dog = watchdog_ms(in, name),
                 least = timing_option(in->options, "no_quorum_timeout_ms") + dog;
 
         if (takeover > 0) {
-            must(titled(add(t, takeover, "computed", "takeover from %s without a fence", name),
-                        "self-fencing of %s", name),
-                 takeover > least,
-                 "restart clusterd on that node, so that it reports its current watchdog timeout to the "
-                 "cluster",
-                 "this is how long the cluster waits before it restarts a lost node's VMs elsewhere; by then "
-                 "the node must have stopped them or been reset by its watchdog",
-                 "more than %s (no_quorum_timeout_ms plus the watchdog timeout)", duration_text(least).text);
+            require_bound(
+                set_title(add_row(t, takeover, "computed", "takeover from %s without a fence", name),
+                          "self-fencing of %s", name),
+                takeover > least,
+                "restart clusterd on that node, so that it reports its current watchdog timeout to the "
+                "cluster",
+                "this is how long the cluster waits before it restarts a lost node's VMs elsewhere; by then "
+                "the node must have stopped them or been reset by its watchdog",
+                "more than %s (no_quorum_timeout_ms plus the watchdog timeout)", duration_text(least).text);
         }
     }
 }
 
 /* Returns the duration of one status query. The device's test made one query for each of its nodes. */
-static int64_t look_ms(struct json_object *fence)
+static int64_t status_query_ms(struct json_object *fence)
 {
     struct json_object *test = out_get(fence, "test");
     int64_t nodes = (int64_t)out_length(out_get(fence, "nodes"));
@@ -327,13 +336,14 @@ static int64_t look_ms(struct json_object *fence)
 int64_t timing_fence_ms(struct json_object *fence)
 {
     struct json_object *parameters = out_get(fence, "parameters");
-    int64_t look = look_ms(fence), waits_s = number(parameters, "power_wait") + number(parameters, "delay");
+    int64_t look = status_query_ms(fence),
+            waits_s = member_as_int(parameters, "power_wait") + member_as_int(parameters, "delay");
 
-    return look > 0 ? LOOKS * look + 1000 * waits_s : 0;
+    return look > 0 ? FENCE_REQUESTS * look + 1000 * waits_s : 0;
 }
 
 /* Checks that each fence device can power a host off well within fence_timeout_ms. */
-static void look_at_fences(const struct inspection *in, struct times *t)
+static void check_fence_times(const struct inspection *in, struct times *t)
 {
     int64_t all = timing_option(in->options, "fence_timeout_ms");
     char remedy[120];
@@ -346,19 +356,20 @@ static void look_at_fences(const struct inspection *in, struct times *t)
             (void)snprintf(remedy, sizeof remedy, "clusterctl option set fence_timeout_ms=%" PRId64,
                            2 * needs);
             /* released wording: the name is the test's id */
-            must(titled(add(t, needs, "measured", "'%.60s' switches off", judge_text(fence, "name")),
-                        "fencing with '%.60s'", judge_text(fence, "name")),
-                 2 * needs <= all, remedy,
-                 "a fence agent that exceeds fence_timeout_ms is killed, which delays the recovery of a lost "
-                 "node's VMs",
-                 "at most half of fence_timeout_ms (%s)", duration_text(all).text);
+            require_bound(
+                set_title(add_row(t, needs, "measured", "'%.60s' switches off", judge_text(fence, "name")),
+                          "fencing with '%.60s'", judge_text(fence, "name")),
+                2 * needs <= all, remedy,
+                "a fence agent that exceeds fence_timeout_ms is killed, which delays the recovery of a lost "
+                "node's VMs",
+                "at most half of fence_timeout_ms (%s)", duration_text(all).text);
         }
     }
 }
 
 /* ---- NFS leases ---- */
 
-static bool is_new(const struct times *t, const char *name)
+static bool is_new_row(const struct times *t, const char *name)
 {
     for (unsigned i = 0; i < t->n; i++) {
         if (strcmp(t->row[i].name, name) == 0) {
@@ -368,7 +379,7 @@ static bool is_new(const struct times *t, const char *name)
     return true;
 }
 
-static void look_at_leases(struct json_object *mounts, struct times *t)
+static void check_nfs_leases(struct json_object *mounts, struct times *t)
 {
     for (size_t i = 0; i < out_length(mounts); i++) {
         struct json_object *m = json_object_array_get_idx(mounts, i);
@@ -376,36 +387,37 @@ static void look_at_leases(struct json_object *mounts, struct times *t)
         char name[80];
 
         (void)snprintf(name, sizeof name, "lease of %s", judge_text(m, "path"));
-        if (lease > 0 && is_new(t, name)) {
-            must(titled(add(t, lease, "the NFS server", "%s", name), "NFS %s", name), lease < LOCKS_MS,
-                 "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of "
-                 "/etc/nfs.conf, then restart the NFS service",
-                 "the NFS server keeps a failed host's disk locks until the lease expires; with a lease this "
-                 "long, clusterd may give up restarting that host's VMs before their disks are unlocked",
-                 "less than %s", duration_text(LOCKS_MS).text);
+        if (lease > 0 && is_new_row(t, name)) {
+            require_bound(
+                set_title(add_row(t, lease, "the NFS server", "%s", name), "NFS %s", name), lease < LOCKS_MS,
+                "on the NFS server, set lease-time=10 and grace-time=10 in the [nfsd] section of "
+                "/etc/nfs.conf, then restart the NFS service",
+                "the NFS server keeps a failed host's disk locks until the lease expires; with a lease this "
+                "long, clusterd may give up restarting that host's VMs before their disks are unlocked",
+                "less than %s", duration_text(LOCKS_MS).text);
         }
     }
 }
 
-void timing_look(const struct inspection *in, struct times *t)
+void timing_collect(const struct inspection *in, struct times *t)
 {
     struct ring measured;
     int64_t ring;
 
     t->n = 0;
     ring_init(&measured, in);
-    ring = look_at_ring(in, t);
-    look_at_rotation(in, &measured, t);
-    look_at_joins(in, &measured, t);
-    look_at_links(in, t);
-    look_at_journal(in, t);
-    look_at_quorum(in, t, ring);
-    look_at_stops(in, t);
-    look_at_grace(in, t);
-    look_at_watchdogs(in, t);
-    look_at_fences(in, t);
+    ring = check_token(in, t);
+    check_token_rotation(in, &measured, t);
+    check_send_join(in, &measured, t);
+    check_link_timeout(in, t);
+    check_election(in, t);
+    check_no_quorum_timeout(in, t, ring);
+    check_stop_timeouts(in, t);
+    check_restart_grace(in, t);
+    check_watchdogs(in, t);
+    check_fence_times(in, t);
     for (unsigned i = 0; i < in->hosts; i++) {
-        look_at_leases(out_get(judge_facts(&in->host[i], "volumes"), "mounts"), t);
+        check_nfs_leases(out_get(judge_facts(&in->host[i], "volumes"), "mounts"), t);
     }
 }
 

@@ -24,7 +24,7 @@ struct times {
     unsigned n;
 };
 
-void timing_look(const struct inspection *in, struct times *t);
+void timing_collect(const struct inspection *in, struct times *t);
 /* Returns a cluster option's value from the reply to `option list`, or 0 if it is missing. */
 int64_t timing_option(struct json_object *options, const char *key);
 /* Estimates how long the device needs to power a host off, from its status query. Returns 0 if it was not

@@ -95,7 +95,7 @@ struct totem totem_derive(unsigned nodes, unsigned links, const struct totem_net
     return t;
 }
 
-static void put(struct buf *out, const char *key, unsigned value)
+static void put_setting(struct buf *out, const char *key, unsigned value)
 {
     char line[80];
 
@@ -109,14 +109,14 @@ void totem_write(const struct totem *t, unsigned links, struct buf *out)
 {
     char section[160];
 
-    put(out, "token", t->token);
-    put(out, "token_coefficient", t->token_coefficient);
-    put(out, "token_retransmits_before_loss_const", t->token_retransmits_before_loss_const);
-    put(out, "join", t->join);
-    put(out, "send_join", t->send_join);
-    put(out, "netmtu", t->netmtu);
-    put(out, "window_size", t->window_size);
-    put(out, "max_messages", t->max_messages);
+    put_setting(out, "token", t->token);
+    put_setting(out, "token_coefficient", t->token_coefficient);
+    put_setting(out, "token_retransmits_before_loss_const", t->token_retransmits_before_loss_const);
+    put_setting(out, "join", t->join);
+    put_setting(out, "send_join", t->send_join);
+    put_setting(out, "netmtu", t->netmtu);
+    put_setting(out, "window_size", t->window_size);
+    put_setting(out, "max_messages", t->max_messages);
     for (unsigned i = 0; i < links; i++) {
         (void)snprintf(section, sizeof section,
                        "  interface {\n    linknumber: %u\n    knet_ping_interval: %u\n"

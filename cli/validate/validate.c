@@ -15,7 +15,7 @@
 #define PROBE_MS   40000
 
 /* Announces a slow step, but only on a terminal, so that a scheduled run prints only the result. */
-static void say(const struct cli *c, const char *what)
+static void note_progress(const struct cli *c, const char *what)
 {
     if (isatty(STDERR_FILENO)) {
         cli_note(c, "%s", what);
@@ -33,7 +33,7 @@ static bool is_node(const struct inspection *in, const char *host)
 }
 
 /* Drops the status unless at least one of the hosts is a node of the local cluster. */
-static void keep_status(struct inspection *in)
+static void drop_unrelated_status(struct inspection *in)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         if (is_node(in, in->host[i].host)) {
@@ -67,23 +67,23 @@ static void choose_hosts(struct validation *v, char *const *host, unsigned hosts
             v->in.host[v->in.hosts++].host = name;
         }
     }
-    keep_status(&v->in);
+    drop_unrelated_status(&v->in);
 }
 
 /* ---- inspecting the hosts ---- */
 
 /* Chooses how to reach a host. A joining host needs SSH: after an interrupted join it is a node, but does
  * not run clusterd yet. */
-static enum ask_way way(const struct inspection *in, const char *host)
+static enum ask_way transport_for_host(const struct inspection *in, const char *host)
 {
     bool joins = in->joining != NULL && strcmp(host, in->joining) == 0;
 
-    return ask_is_here(host) ? ASK_HERE : is_node(in, host) && !joins ? ASK_CLUSTER : ASK_SSH;
+    return ask_is_local_host(host) ? ASK_HERE : is_node(in, host) && !joins ? ASK_CLUSTER : ASK_SSH;
 }
 
 /* Returns one query per host, owned by the caller. With `answered`, skips the hosts that did not reply to
  * `inspect`. */
-static struct asked *prepare(const struct inspection *in, unsigned *n, bool answered)
+static struct asked *prepare_queries(const struct inspection *in, unsigned *n, bool answered)
 {
     struct asked *asked = calloc(in->hosts, sizeof *asked);
 
@@ -95,7 +95,7 @@ static struct asked *prepare(const struct inspection *in, unsigned *n, bool answ
         const char *host = in->host[i].host;
 
         if (!answered || in->host[i].facts != NULL) {
-            asked[(*n)++] = (struct asked){.host = host, .way = way(in, host)};
+            asked[(*n)++] = (struct asked){.host = host, .way = transport_for_host(in, host)};
         }
     }
     return asked;
@@ -156,8 +156,8 @@ static struct json_object *sources_request(struct json_object *volumes)
     return request;
 }
 
-static void inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts,
-                    const char *joining)
+static void inspect_hosts(struct cli *c, struct validation *v, char *const *host, unsigned hosts,
+                          const char *joining)
 {
     AUTO_JSON struct json_object *request = json_object_new_object(), *for_new_host = NULL;
     struct asked *asked;
@@ -169,11 +169,11 @@ static void inspect(struct cli *c, struct validation *v, char *const *host, unsi
     v->in.volumes = json_object_get(out_get(v->in.status, "volumes"));
     v->in.networks = json_object_get(out_get(v->in.status, "networks"));
     for_new_host = sources_request(v->in.volumes);
-    asked = prepare(&v->in, &n, false);
+    asked = prepare_queries(&v->in, &n, false);
     for (unsigned i = 0; i < n; i++) {
         asked[i].request = asked[i].way == ASK_SSH ? for_new_host : request;
     }
-    say(c, "inspecting the hosts…");
+    note_progress(c, "inspecting the hosts…");
     ask_hosts("inspect", asked, n, INSPECT_MS);
     for (unsigned i = 0; i < n; i++) {
         v->in.host[i].facts = without_nulls(asked[i].result);
@@ -184,15 +184,15 @@ static void inspect(struct cli *c, struct validation *v, char *const *host, unsi
 
 void validate_inspect(struct cli *c, struct validation *v, char *const *host, unsigned hosts)
 {
-    inspect(c, v, host, hosts, NULL);
+    inspect_hosts(c, v, host, hosts, NULL);
 }
 
 void validate_inspect_join(struct cli *c, struct validation *v, char *const host[2])
 {
-    inspect(c, v, host, 2, host[1]);
+    inspect_hosts(c, v, host, 2, host[1]);
 }
 
-void validate_inspect_silent(struct validation *v)
+void validate_retry_over_ssh(struct validation *v)
 {
     AUTO_JSON struct json_object *request = sources_request(v->in.volumes);
 
@@ -200,7 +200,7 @@ void validate_inspect_silent(struct validation *v)
         struct inspected *host = &v->in.host[i];
         struct asked asked = {.host = host->host, .way = ASK_SSH, .request = request};
 
-        if (host->facts == NULL && way(&v->in, host->host) == ASK_CLUSTER) {
+        if (host->facts == NULL && transport_for_host(&v->in, host->host) == ASK_CLUSTER) {
             ask_hosts("inspect", &asked, 1, INSPECT_MS);
             host->facts = without_nulls(asked.result);
             host->err = asked.err;
@@ -210,11 +210,11 @@ void validate_inspect_silent(struct validation *v)
 
 /* ---- probing the connections ---- */
 
-static void probe(struct cli *c, struct inspection *in)
+static void probe_hosts(struct cli *c, struct inspection *in)
 {
     int64_t id = 0;
     unsigned n, next = 0;
-    struct asked *asked = prepare(in, &n, true);
+    struct asked *asked = prepare_queries(in, &n, true);
 
     if (getrandom(&id, sizeof id, 0) != (ssize_t)sizeof id) {
         id = getpid(); /* it only has to differ from other validations' IDs */
@@ -225,7 +225,7 @@ static void probe(struct cli *c, struct inspection *in)
         }
     }
     if (n > 1) {
-        say(c, "testing the connections between the hosts…");
+        note_progress(c, "testing the connections between the hosts…");
         ask_hosts("probe", asked, n, PROBE_MS);
     }
     next = 0;
@@ -243,21 +243,21 @@ static void probe(struct cli *c, struct inspection *in)
 
 void validate_probe(struct cli *c, struct validation *v)
 {
-    probe(c, &v->in);
+    probe_hosts(c, &v->in);
     validate_cluster(c, v);
 }
 
 void validate_cluster(struct cli *c, struct validation *v)
 {
     if (v->in.status != NULL) {
-        say(c, "testing the fence devices and checking where each VM can run…");
-        cluster_look(c, &v->in);
+        note_progress(c, "testing the fence devices and checking where each VM can run…");
+        cluster_inspect(c, &v->in);
     }
 }
 
 void validate_judge(struct validation *v)
 {
-    judge(&v->in, &v->findings);
+    judge_all_topics(&v->in, &v->findings);
 }
 
 void validate_fini(struct validation *v)

@@ -25,7 +25,7 @@ void validate_inspect(struct cli *c, struct validation *v, char *const *host, un
 void validate_inspect_join(struct cli *c, struct validation *v, char *const host[2]);
 /* Inspects over SSH the nodes that did not reply through clusterd. Used by `cluster setup`, which starts
  * clusterd. */
-void validate_inspect_silent(struct validation *v);
+void validate_retry_over_ssh(struct validation *v);
 void validate_probe(struct cli *c, struct validation *v);
 /* The part of validate_probe() that queries clusterd and tests the fence devices. */
 void validate_cluster(struct cli *c, struct validation *v);

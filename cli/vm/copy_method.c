@@ -30,7 +30,7 @@ static bool has_snapshots(const char *path)
     return whole && memcmp(header, "QFI\xfb", 4) == 0 && memcmp(header + 60, "\0\0\0\0", 4) != 0;
 }
 
-static void examine(struct json_object *file, struct finding *out)
+static void examine_file(struct json_object *file, struct finding *out)
 {
     const char *path = out_text(file, "path");
     char volume[PATH_MAX];
@@ -61,7 +61,7 @@ static void examine(struct json_object *file, struct finding *out)
     }
 }
 
-static void apply(struct json_object *file, const struct finding *f)
+static void apply_finding(struct json_object *file, const struct finding *f)
 {
     if (f->method[0] != '\0') {
         put_text(file, "method", f->method);
@@ -89,14 +89,14 @@ void copy_method_add(struct json_object *row)
     child = fork();
     if (child == 0) {
         do {
-            examine(json_object_array_get_idx(files, i), &f);
+            examine_file(json_object_array_get_idx(files, i), &f);
         } while (write(ends[1], &f, sizeof f) == (ssize_t)sizeof f && ++i < n);
         _exit(0);
     }
     (void)close(ends[1]);
     while (child > 0 && i < n && poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, ANSWER_MS) == 1 &&
            read(ends[0], &f, sizeof f) == (ssize_t)sizeof f) {
-        apply(json_object_array_get_idx(files, i++), &f);
+        apply_finding(json_object_array_get_idx(files, i++), &f);
     }
     (void)close(ends[0]);
     if (child > 0) {

@@ -17,7 +17,7 @@
 #define PROGRESS_MS 5000
 #define KNOWN_MAX   4000 /* bytes; must fit in one value of an event */
 
-static void name_by_volumes(struct domain *d, struct json_object *all)
+static void rewrite_to_volume_paths(struct domain *d, struct json_object *all)
 {
     unsigned n = (unsigned)out_length(all);
     struct domain_volume *volume = calloc((size_t)n + 1, sizeof *volume);
@@ -38,13 +38,13 @@ static void name_by_volumes(struct domain *d, struct json_object *all)
     free(volume);
 }
 
-int images_name(struct cli *c, struct domain *d)
+int images_use_volume_paths(struct cli *c, struct domain *d)
 {
     AUTO_JSON struct json_object *result = NULL;
     int rc = query_get(c, "volume list", NULL, &result, "list the volumes");
 
     if (rc == 0) {
-        name_by_volumes(d, out_get(result, "volumes"));
+        rewrite_to_volume_paths(d, out_get(result, "volumes"));
     }
     return rc;
 }
@@ -55,7 +55,7 @@ static void add_reason(struct json_object *reasons, const char *text)
 }
 
 /* Whether one of the agent's reasons already names both files. */
-static bool is_said(struct json_object *reasons, const char *a, const char *b)
+static bool is_already_reported(struct json_object *reasons, const char *a, const char *b)
 {
     for (size_t i = 0; i < out_length(reasons); i++) {
         const char *text = text_at(reasons, i);
@@ -76,7 +76,7 @@ static void compare_disk(const struct domain_disk *is, const struct domain_disk 
     char text[1200];
 
     if (strcmp(is->source, was->source) == 0 || (both && a.st_dev == b.st_dev && a.st_ino == b.st_ino) ||
-        is_said(reasons, is->source, was->source)) {
+        is_already_reported(reasons, is->source, was->source)) {
         return;
     }
     if (both && S_ISREG(a.st_mode) && S_ISREG(b.st_mode) && a.st_mtime != b.st_mtime) {
@@ -136,7 +136,7 @@ struct json_object *images_objections(struct cli *c, struct json_object *args)
     }
     /* An older daemon does not know this request, and has recorded nothing. */
     if (client_call(c, "vm images", client_args("uuid", d.uuid, NULL), &last, &err) == 0 &&
-        images_name(c, &d) == 0 && domain_renew(&d) == 0) {
+        images_use_volume_paths(c, &d) == 0 && domain_renew(&d) == 0) {
         output = libvirt_check_images(c, "add", d.xml, get_text(last, "images"), out_bool(last, "sealed"));
         if (output != NULL) {
             read_lines(output, args, reasons);
@@ -180,7 +180,7 @@ static bool list_disks(struct cli *c, struct screening *s, struct json_object *a
         !out_is_null(last, "xml")) {
         return false;
     }
-    name_by_volumes(&d, s->volumes);
+    rewrite_to_volume_paths(&d, s->volumes);
     if (domain_renew(&d) != 0) {
         return false;
     }

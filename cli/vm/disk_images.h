@@ -7,7 +7,7 @@
 
 /* Rewrites image paths below a volume's source to the volume's own path, as the cluster does. Returns 0,
  * or the code of the printed error. */
-int images_name(struct cli *c, struct domain *d);
+int images_use_volume_paths(struct cli *c, struct domain *d);
 /*
  * Checks the disks of a VM that is about to be added; `args` is its `vm add` request. Returns the reasons
  * to ask for confirmation, as an array of strings owned by the caller. Adds to `args` the overlays found,

@@ -47,7 +47,7 @@ int draft_init(struct draft *d, struct cli *c, const char *name, const char *tex
 }
 
 /* Waits for the editor and returns its status. Ignores Ctrl-C, which belongs to the editor. */
-static int wait_for(pid_t pid)
+static int wait_for_editor(pid_t pid)
 {
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
     struct sigaction old;
@@ -65,7 +65,7 @@ int draft_edit(const struct draft *d, struct cli *c)
     const char *argv[] = {"sh", "-c", command, "sh", d->path, NULL};
     pid_t pid;
     int rc = posix_spawn(&pid, "/bin/sh", NULL, NULL, (char **)(uintptr_t)argv, environ),
-        status = rc == 0 ? wait_for(pid) : -1;
+        status = rc == 0 ? wait_for_editor(pid) : -1;
 
     if (rc != 0 || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
         return cli_refuse(c, RC_FAILED, "set EDITOR to a working editor, or pass the XML with --file",

@@ -54,7 +54,7 @@ static void set_mapping(struct cli *c, const char *old, const char *new)
 }
 
 /* Returns one of the available names, or NULL if the operator chooses none. */
-static const char *choose(const char *vm, const char *old, struct json_object *available)
+static const char *prompt_for_network(const char *vm, const char *old, struct json_object *available)
 {
     char answer[128];
 
@@ -92,7 +92,7 @@ bool external_ask_networks(struct cli *c, const char *vm, struct json_object *ch
         for (size_t i = 0; i < out_length(available); i++) {
             (void)fprintf(stderr, "  %zu  %s\n", i + 1, out_clean(text_at(available, i)));
         }
-        new = choose(vm, old, available);
+        new = prompt_for_network(vm, old, available);
         if (new != NULL) {
             set_mapping(c, old, new);
         }
@@ -121,7 +121,8 @@ static struct json_object *try_request(struct cli *c, const char *command, struc
 
 /* Runs the agent's action `survey`, and takes ownership of `params`. Without "hypervisor" in `params`, the
  * VM's destination is this node. */
-static struct json_object *survey(struct cli *c, const char *vm, const char *xml, struct json_object *params)
+static struct json_object *run_survey(struct cli *c, const char *vm, const char *xml,
+                                      struct json_object *params)
 {
     AUTO_JSON struct json_object *how = try_request(c, "node libvirt", client_args("node", NULL, NULL));
     const struct libvirt_run run = {
@@ -150,8 +151,8 @@ void external_prepare_leaving(struct cli *c)
 
         put_bool(args, "xml", true);
         vm = try_request(c, "vm show", args);
-        json_object_put(survey(c, c->arg[i], get_text(vm, "xml"),
-                               client_args("hypervisor", cli_value(c, "to-host"), NULL)));
+        json_object_put(run_survey(c, c->arg[i], get_text(vm, "xml"),
+                                   client_args("hypervisor", cli_value(c, "to-host"), NULL)));
     }
 }
 
@@ -170,8 +171,8 @@ struct json_object *external_prepare_arrival(struct cli *c, const char *xml)
             memcpy(sources + used, pair.text, strlen(pair.text) + 1);
         }
     }
-    return survey(c, c->arg[0], xml,
-                  client_args("remote_uri", cli_value(c, "from"), "sources", sources, NULL));
+    return run_survey(c, c->arg[0], xml,
+                      client_args("remote_uri", cli_value(c, "from"), "sources", sources, NULL));
 }
 
 int external_check_survey(struct cli *c, struct json_object *survey)

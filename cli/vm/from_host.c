@@ -161,7 +161,7 @@ static void print_notes(struct cli *c, struct json_object *notes)
 }
 
 /* Prints the failure. The notes name what was left behind, so they are printed with --json too. */
-static int fail(struct cli *c, struct json_object *report, struct err *err)
+static int report_failure(struct cli *c, struct json_object *report, struct err *err)
 {
     struct json_object *errors = out_get(report, "errors");
     const char *to = cli_value(c, "to-host");
@@ -204,7 +204,7 @@ int from_host_move(struct cli *c)
         report = run_transfer(c, &took_ms, &err);
     }
     if (err.rc != RC_OK) {
-        return fail(c, report, &err);
+        return report_failure(c, report, &err);
     }
     migration = out_get(report, "migration");
     if (!cli_flag(c, "dry-run")) {

@@ -11,7 +11,7 @@
 #include "domain/adapt.h"
 #include "domain/xml_read.h"
 
-#define LOOK_BYTES (1u << 20) /* a partition table or file system begins within this range */
+#define CHECKED_BYTES (1u << 20) /* a partition table or file system begins within this range */
 
 static uint64_t big_endian(const unsigned char *p, unsigned bytes)
 {
@@ -48,10 +48,10 @@ static bool is_empty_image(const char *path)
         if (memcmp(head, "QFI\xfb", 4) == 0) {
             uint64_t entries = big_endian(head + 36, 4);
 
-            empty = big_endian(head + 8, 8) == 0 && entries < LOOK_BYTES / 8 &&
+            empty = big_endian(head + 8, 8) == 0 && entries < CHECKED_BYTES / 8 &&
                     is_zero(fd, big_endian(head + 40, 8), (size_t)entries * 8);
         } else {
-            empty = is_zero(fd, 0, LOOK_BYTES);
+            empty = is_zero(fd, 0, CHECKED_BYTES);
         }
     }
     if (fd >= 0) {
@@ -61,7 +61,7 @@ static bool is_empty_image(const char *path)
 }
 
 /* Whether an installation file is readable on this host. An empty path passes. */
-static bool is_at_hand(const char *path, char *why, size_t size)
+static bool install_file_exists(const char *path, char *why, size_t size)
 {
     if (*path == '\0' || access(path, R_OK) == 0) {
         return true;
@@ -82,13 +82,13 @@ static bool has_boot_files(const struct domain *d, char *why, size_t size)
         xmlNode *n = xml_child(d->os, names[i], true);
         xmlChar *path = n ? xmlNodeGetContent(n) : NULL;
 
-        there = path == NULL || is_at_hand((const char *)path, why, size);
+        there = path == NULL || install_file_exists((const char *)path, why, size);
         xmlFree(path);
     }
     return there;
 }
 
-static bool is_due(const struct domain *first, char *why, size_t size)
+static bool needs_installation(const struct domain *first, char *why, size_t size)
 {
     const char *disk = NULL;
     bool cloud = false;
@@ -96,7 +96,7 @@ static bool is_due(const struct domain *first, char *why, size_t size)
     for (size_t i = 0; i < first->n_disks; i++) {
         const struct domain_disk *k = &first->disks[i];
 
-        if (!k->writable && k->below == 0 && !is_at_hand(k->file, why, size)) {
+        if (!k->writable && k->below == 0 && !install_file_exists(k->file, why, size)) {
             return false;
         }
         cloud = cloud || strstr(k->file, "cloudinit") != NULL || strstr(k->file, "cidata") != NULL;
@@ -123,11 +123,12 @@ bool install_is_due(const char *xml, size_t len, char *why, size_t size)
     bool due;
 
     why[0] = '\0';
-    if (adapt_documents(xml, len, part) != 2 || domain_load(xml + part[0].begin, part[0].end - part[0].begin,
-                                                            "the first document", &first, &err) != RC_OK) {
+    if (adapt_split_documents(xml, len, part) != 2 ||
+        domain_load(xml + part[0].begin, part[0].end - part[0].begin, "the first document", &first, &err) !=
+            RC_OK) {
         return false;
     }
-    due = is_due(&first, why, size);
+    due = needs_installation(&first, why, size);
     domain_fini(&first);
     xml_printable(why);
     return due;

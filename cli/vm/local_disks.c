@@ -95,7 +95,7 @@ static bool is_local(const struct plan *p, const struct domain_disk *k)
 {
     return k->below == 0 && k->writable && !k->shareable && (k->file[0] == '/' || k->dev[0] == '/') &&
            strncmp(k->source, VOLUME_DIR "/", strlen(VOLUME_DIR "/")) != 0 &&
-           adapt_device(k->source, p->in.volume, p->in.volumes) == NULL;
+           adapt_volume_of_device(k->source, p->in.volume, p->in.volumes) == NULL;
 }
 
 static const char *name_of(const struct plan *p)
@@ -156,7 +156,7 @@ static int plan_disks(struct cli *c, struct plan *p, const char *xml, size_t len
 
 /* Refuses a VM whose UUID or name is already in the cluster. Compares all UUIDs, because a leftover
  * libvirt definition of a cluster VM may have another name. */
-static int check_unknown(struct cli *c, const struct plan *p)
+static int check_not_in_cluster(struct cli *c, const struct plan *p)
 {
     AUTO_JSON struct json_object *list = NULL;
     int rc = query_get(c, "vm list", NULL, &list, "list the VMs");
@@ -204,7 +204,7 @@ static int check_host(struct cli *c)
 {
     const char *node = cli_value(c, "from");
 
-    if (!ask_is_here(node)) {
+    if (!ask_is_local_host(node)) {
         return cli_refuse(c, RC_USAGE, cli_format("run the same command on %s", node).text,
                           "cannot move the disks of VM '%s' from here, because they are local to node '%s'",
                           c->arg[0], node);
@@ -212,7 +212,7 @@ static int check_host(struct cli *c)
     return geteuid() == 0 ? 0 : cli_refuse(c, RC_DENIED, NULL, "you must be root to move a VM's local disks");
 }
 
-static int copy(struct cli *c, const struct plan *p, const char *xml)
+static int copy_disks(struct cli *c, const struct plan *p, const char *xml)
 {
     AUTO_JSON struct json_object *options = json_object_new_object();
     int rc;
@@ -237,13 +237,13 @@ int local_disks_move(struct cli *c, char **xml, size_t *len)
 
     rc = rc != 0 ? rc : read_volumes(c, &p);
     rc = rc != 0 ? rc : plan_disks(c, &p, *xml, *len);
-    rc = rc != 0 ? rc : check_unknown(c, &p);
+    rc = rc != 0 ? rc : check_not_in_cluster(c, &p);
     rc = rc != 0 ? rc : check_definition(c, &p);
     if (rc != 0 || out_length(p.paths) == 0) {
         return rc;
     }
     rc = check_host(c);
-    rc = rc != 0 ? rc : copy(c, &p, *xml);
+    rc = rc != 0 ? rc : copy_disks(c, &p, *xml);
     if (rc != 0) {
         return rc;
     }

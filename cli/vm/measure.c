@@ -18,7 +18,7 @@
 #define DEPTH_MAX  3     /* directory nesting; a TPM's state has one subdirectory */
 
 /* Returns the size of a file's data extents. Holes and merely preallocated space do not count. */
-static int64_t data_of(int fd, const struct stat *st)
+static int64_t file_data_bytes(int fd, const struct stat *st)
 {
     int64_t allocated = (int64_t)st->st_blocks * 512, sum = 0;
     off_t at = 0;
@@ -39,9 +39,9 @@ static int64_t data_of(int fd, const struct stat *st)
     return allocated;
 }
 
-static int64_t measure(int folder, const char *name, unsigned depth);
+static int64_t measure_entry(int folder, const char *name, unsigned depth);
 
-static int64_t measure_folder(int fd, unsigned depth)
+static int64_t measure_directory(int fd, unsigned depth)
 {
     DIR *dir = fdopendir(fd);
     const struct dirent *e;
@@ -52,7 +52,7 @@ static int64_t measure_folder(int fd, unsigned depth)
         return MEASURE_UNKNOWN;
     }
     while (depth < DEPTH_MAX && (e = readdir(dir)) != NULL) {
-        int64_t n = e->d_name[0] != '.' ? measure(dirfd(dir), e->d_name, depth + 1) : 0;
+        int64_t n = e->d_name[0] != '.' ? measure_entry(dirfd(dir), e->d_name, depth + 1) : 0;
 
         sum += n > 0 ? n : 0;
     }
@@ -60,7 +60,7 @@ static int64_t measure_folder(int fd, unsigned depth)
     return sum;
 }
 
-static int64_t measure(int folder, const char *name, unsigned depth)
+static int64_t measure_entry(int folder, const char *name, unsigned depth)
 {
     int fd = openat(folder, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     struct stat st = {0};
@@ -70,10 +70,10 @@ static int64_t measure(int folder, const char *name, unsigned depth)
         return errno == ENOENT ? MEASURE_ABSENT : MEASURE_UNKNOWN;
     }
     if (fstat(fd, &st) == 0 && S_ISDIR(st.st_mode)) {
-        return measure_folder(fd, depth);
+        return measure_directory(fd, depth);
     }
     if (S_ISREG(st.st_mode)) {
-        n = data_of(fd, &st);
+        n = file_data_bytes(fd, &st);
     } else if (S_ISBLK(st.st_mode)) {
         n = lseek(fd, 0, SEEK_END);
     }
@@ -81,16 +81,16 @@ static int64_t measure(int folder, const char *name, unsigned depth)
     return n;
 }
 
-static int64_t data_at(const char *path)
+static int64_t path_data_bytes(const char *path)
 {
-    int64_t bytes = measure(AT_FDCWD, path, 0);
+    int64_t bytes = measure_entry(AT_FDCWD, path, 0);
 
     /* A missing block device may be active on another host, and a network disk is on a server. */
-    return bytes == MEASURE_ABSENT && disk_is_bare(path) ? MEASURE_UNKNOWN : bytes;
+    return bytes == MEASURE_ABSENT && disk_is_device_or_network(path) ? MEASURE_UNKNOWN : bytes;
 }
 
 /* Requires a mounted file system, because an empty mount point would report the host's own disk. */
-static int64_t free_at(const char *path)
+static int64_t mount_free_bytes(const char *path)
 {
     struct statvfs fs;
     struct statx st;
@@ -102,7 +102,7 @@ static int64_t free_at(const char *path)
 }
 
 /* Runs in the child process: writes one result per path to `out`, then exits. */
-static void look(int64_t (*fn)(const char *path), const char *const *path, size_t n, int out)
+static void write_measurements(int64_t (*fn)(const char *path), const char *const *path, size_t n, int out)
 {
     for (size_t i = 0; i < n; i++) {
         int64_t bytes = fn(path[i]);
@@ -114,7 +114,8 @@ static void look(int64_t (*fn)(const char *path), const char *const *path, size_
     _exit(0);
 }
 
-static void in_child(int64_t (*fn)(const char *path), const char *const *path, size_t n, int64_t *bytes)
+static void measure_in_child(int64_t (*fn)(const char *path), const char *const *path, size_t n,
+                             int64_t *bytes)
 {
     struct pollfd p = {.events = POLLIN};
     int ends[2];
@@ -130,7 +131,7 @@ static void in_child(int64_t (*fn)(const char *path), const char *const *path, s
     (void)fflush(NULL);
     child = fork();
     if (child == 0) {
-        look(fn, path, n, ends[1]);
+        write_measurements(fn, path, n, ends[1]);
     }
     (void)close(ends[1]);
     p.fd = ends[0];
@@ -147,13 +148,13 @@ static void in_child(int64_t (*fn)(const char *path), const char *const *path, s
 
 void measure_files(const char *const *path, size_t n, int64_t *bytes)
 {
-    in_child(data_at, path, n, bytes);
+    measure_in_child(path_data_bytes, path, n, bytes);
 }
 
 int64_t measure_free_space(const char *mount_point)
 {
     int64_t bytes;
 
-    in_child(free_at, &mount_point, 1, &bytes);
+    measure_in_child(mount_free_bytes, &mount_point, 1, &bytes);
     return bytes;
 }

@@ -37,7 +37,7 @@ static void drop_absent(struct json_object *files, const int64_t *bytes)
 }
 
 /* Sets "data_bytes" for each file of each row, or null if this host cannot measure it. */
-static void add_data(struct json_object *plan)
+static void add_data_sizes(struct json_object *plan)
 {
     for (size_t i = 0; i < out_length(plan); i++) {
         struct json_object *files = out_get(json_object_array_get_idx(plan, i), "files");
@@ -66,14 +66,14 @@ static void add_methods(struct json_object *plan)
     }
 }
 
-static int64_t lesser(int64_t a, int64_t b)
+static int64_t min_nonzero(int64_t a, int64_t b)
 {
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
 /* Adds to *sum the data that a row copies to one volume, and to *space the additional space needed there.
  * Returns false if a file's size is unknown. */
-static bool sum_of(struct json_object *row, const char *volume, int64_t *sum, int64_t *space)
+static bool sum_for_volume(struct json_object *row, const char *volume, int64_t *sum, int64_t *space)
 {
     struct json_object *files = out_get(row, "files");
     bool known = true;
@@ -93,7 +93,7 @@ static bool sum_of(struct json_object *row, const char *volume, int64_t *sum, in
 }
 
 /* Sets each target volume's required space, and the expected copy time at the last measured speed. */
-static void add_needs(struct json_object *plan, struct json_object *room)
+static void add_space_and_time(struct json_object *plan, struct json_object *room)
 {
     for (size_t i = 0; i < out_length(room); i++) {
         struct json_object *v = json_object_array_get_idx(room, i);
@@ -105,8 +105,8 @@ static void add_needs(struct json_object *plan, struct json_object *room)
             struct json_object *row = json_object_array_get_idx(plan, k);
             int64_t part = 0;
 
-            known = sum_of(row, out_text(v, "volume"), &part, &sum) && known;
-            rate = lesser(out_int(v, "copy_rate"), out_int(row, "limit"));
+            known = sum_for_volume(row, out_text(v, "volume"), &part, &sum) && known;
+            rate = min_nonzero(out_int(v, "copy_rate"), out_int(row, "limit"));
             timed = timed && (rate != 0 || part == 0);
             seconds += rate != 0 ? (double)part / (double)rate : 0;
         }
@@ -130,7 +130,7 @@ static bool refresh_free(struct json_object *volume)
     return bytes >= 0;
 }
 
-static bool is_short(struct json_object *volume)
+static bool lacks_space(struct json_object *volume)
 {
     return out_int(volume, "needed_bytes") > out_int(volume, "free_bytes");
 }
@@ -165,7 +165,7 @@ static void print_files(struct json_object *plan)
     printf("\n");
 }
 
-static void print_room(struct json_object *v)
+static void print_volume_space(struct json_object *v)
 {
     struct unit_text free_space = size_text((uint64_t)out_int(v, "free_bytes"));
     const char *name = out_text(v, "volume"), *left = free_space.text;
@@ -177,8 +177,8 @@ static void print_room(struct json_object *v)
         return;
     }
     printf("volume %s: %s required, %s%s free%s\n", name,
-           size_text((uint64_t)out_int(v, "needed_bytes")).text, is_short(v) ? "but only " : "", left,
-           is_short(v) ? ": not enough space" : "");
+           size_text((uint64_t)out_int(v, "needed_bytes")).text, lacks_space(v) ? "but only " : "", left,
+           lacks_space(v) ? ": not enough space" : "");
     if (out_is_null(v, "expected_s")) {
         printf("volume %s: no time estimate, because the copy speed has not been measured yet\n", name);
     } else {
@@ -214,7 +214,7 @@ static void print_plan(struct json_object *plan, struct json_object *room)
         print_files(plan);
     }
     for (size_t i = 0; i < out_length(room); i++) {
-        print_room(json_object_array_get_idx(room, i));
+        print_volume_space(json_object_array_get_idx(room, i));
     }
     for (size_t i = 0; i < out_length(plan); i++) {
         struct json_object *row = json_object_array_get_idx(plan, i);
@@ -241,12 +241,12 @@ int storage_plan(struct cli *c, struct json_object *options)
     }
     plan = out_get(result, "plan");
     room = out_get(result, "room");
-    add_data(plan);
+    add_data_sizes(plan);
     add_methods(plan);
-    add_needs(plan, room);
+    add_space_and_time(plan, room);
     for (size_t i = 0; i < out_length(room); i++) {
         (void)refresh_free(json_object_array_get_idx(room, i));
-        rc = is_short(json_object_array_get_idx(room, i)) ? RC_REFUSED : rc;
+        rc = lacks_space(json_object_array_get_idx(room, i)) ? RC_REFUSED : rc;
     }
     for (size_t i = 0; i < out_length(plan); i++) {
         rc = out_bool(json_object_array_get_idx(plan, i), "refused") ? RC_REFUSED : rc;
@@ -271,7 +271,7 @@ static struct json_object *with_options(struct json_object *args, struct json_ob
 
 /* Collects notes about files that need a mention: disks that the operator created and must remove, and
  * kept files. */
-static void note_what_stays(struct json_object *plan, struct json_object *notes)
+static void collect_file_notes(struct json_object *plan, struct json_object *notes)
 {
     struct json_object *row = json_object_array_get_idx(plan, 0), *files = out_get(row, "files");
 
@@ -325,7 +325,7 @@ static void print_notes(const struct cli *c, struct json_object *notes)
     }
 }
 
-void storage_print_left(struct json_object *vm, const char *becomes)
+void storage_print_leftovers(struct json_object *vm, const char *becomes)
 {
     struct json_object *moving = out_get(vm, "moving_files"), *files = json_object_new_array();
     struct json_object *row = json_object_new_object(), *rows = json_object_new_array();
@@ -339,7 +339,7 @@ void storage_print_left(struct json_object *vm, const char *becomes)
     }
     put_json(row, "files", files);
     append_json(rows, row);
-    add_data(rows);
+    add_data_sizes(rows);
     for (size_t i = 0; i < out_length(files); i++) {
         printf("%s: '%s' %s\n", out_text(vm, "name"),
                out_clean(out_text(json_object_array_get_idx(files, i), "path")), becomes);
@@ -347,7 +347,7 @@ void storage_print_left(struct json_object *vm, const char *becomes)
     json_object_put(rows);
 }
 
-static void print_later(struct json_object *vm)
+static void print_deferred_files(struct json_object *vm)
 {
     struct json_object *moving = out_get(vm, "moving_files");
 
@@ -361,23 +361,23 @@ static void print_later(struct json_object *vm)
     }
 }
 
-static void print_left(struct cli *c)
+static void print_leftovers(struct cli *c)
 {
     for (unsigned i = 0; i < c->args && !c->json && !c->xml && !c->no_wait; i++) {
         AUTO_JSON struct json_object *vm = NULL;
         struct err err = ERR_INIT;
 
         if (client_call(c, "vm show", client_args("vm", c->arg[i], NULL), &vm, &err) == 0) {
-            storage_print_left(vm, "could not be deleted yet; clusterd will retry");
-            print_later(vm);
+            storage_print_leftovers(vm, "could not be deleted yet; clusterd will retry");
+            print_deferred_files(vm);
         }
     }
 }
 
 /* Returns {VOLUME: "BYTES"} for the volumes that this host finds too small for the VM, so that the cluster
  * refuses the move. If planning fails, the move is refused for the same reason. */
-static struct json_object *needs_of(struct cli *c, const char *vm, struct json_object *options,
-                                    struct json_object *notes)
+static struct json_object *space_shortages(struct cli *c, const char *vm, struct json_object *options,
+                                           struct json_object *notes)
 {
     struct json_object *args = with_options(json_object_new_object(), options);
     struct json_object *needs = json_object_new_object(), *result = NULL, *room;
@@ -389,16 +389,16 @@ static struct json_object *needs_of(struct cli *c, const char *vm, struct json_o
         return needs;
     }
     room = out_get(result, "room");
-    add_data(out_get(result, "plan"));
+    add_data_sizes(out_get(result, "plan"));
     add_methods(out_get(result, "plan"));
-    note_what_stays(out_get(result, "plan"), notes);
-    add_needs(out_get(result, "plan"), room);
+    collect_file_notes(out_get(result, "plan"), notes);
+    add_space_and_time(out_get(result, "plan"), room);
     for (size_t i = 0; i < out_length(room); i++) {
         struct json_object *v = json_object_array_get_idx(room, i);
 
         /* Report only a shortage just measured here, because the cluster compares with its older value.
          * The agent checks the space again in any case. */
-        if (refresh_free(v) && is_short(v)) {
+        if (refresh_free(v) && lacks_space(v)) {
             put_text(needs, out_text(v, "volume"), out_text(v, "needed_bytes"));
         }
     }
@@ -416,13 +416,13 @@ int storage_move(struct cli *c, struct json_object *options)
     for (unsigned i = 0; i < c->args && !b.cut; i++) {
         struct json_object *args = with_options(client_args("vm", c->arg[i], NULL), options);
 
-        put_json(args, "bytes", needs_of(c, c->arg[i], options, notes));
+        put_json(args, "bytes", space_shortages(c, c->arg[i], options, notes));
         (void)batch_send(&b, "vm migrate", c->arg[i], args);
     }
     rc = batch_finish(&b, c->args != 1, NULL);
     if (rc == 0) {
         print_notes(c, notes);
-        print_left(c);
+        print_leftovers(c);
     }
     batch_fini(&b);
     json_object_put(options);

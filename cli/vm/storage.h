@@ -14,6 +14,6 @@ int storage_plan(struct cli *c, struct json_object *options);
 int storage_move(struct cli *c, struct json_object *options);
 /* Prints a line for each old file that should have been deleted after a move, but still exists as far as
  * this host can see. `vm` is from `vm show`. `becomes` is the text printed after the file's name. */
-void storage_print_left(struct json_object *vm, const char *becomes);
+void storage_print_leftovers(struct json_object *vm, const char *becomes);
 
 #endif

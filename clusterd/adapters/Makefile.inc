@@ -21,7 +21,7 @@ libadapters_a_SOURCES = \
 	clusterd/adapters/runner/run_secrets.c clusterd/adapters/runner/run_secrets.h \
 	clusterd/adapters/runner/runner.c clusterd/adapters/runner/runner.h \
 	clusterd/adapters/runner/standby.c clusterd/adapters/runner/standby.h \
-	clusterd/adapters/runner/telling.c clusterd/adapters/runner/telling.h \
+	clusterd/adapters/runner/alert_input.c clusterd/adapters/runner/alert_input.h \
 	clusterd/adapters/store/db.c clusterd/adapters/store/db.h \
 	clusterd/adapters/store/history.c clusterd/adapters/store/history.h \
 	clusterd/adapters/store/history_read.c \

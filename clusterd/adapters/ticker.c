@@ -19,18 +19,18 @@ static gint ms_left(const struct ticker *t)
     return next <= now ? 0 : next - now > WAIT_MAX_MS ? WAIT_MAX_MS : (gint)(next - now);
 }
 
-static gboolean prepare(GSource *source, gint *timeout)
+static gboolean ticker_prepare(GSource *source, gint *timeout)
 {
     *timeout = ms_left((struct ticker *)source);
     return *timeout == 0;
 }
 
-static gboolean check(GSource *source)
+static gboolean ticker_check(GSource *source)
 {
     return ms_left((struct ticker *)source) == 0;
 }
 
-static gboolean dispatch(GSource *source, GSourceFunc callback, gpointer data)
+static gboolean ticker_dispatch(GSource *source, GSourceFunc callback, gpointer data)
 {
     struct ticker *t = (struct ticker *)source;
 
@@ -43,7 +43,8 @@ static gboolean dispatch(GSource *source, GSourceFunc callback, gpointer data)
 struct ticker *ticker_new(const struct clock_port *clock, uint64_t (*next_ms)(void *ctx),
                           void (*tick)(void *ctx), void *ctx)
 {
-    static GSourceFuncs funcs = {.prepare = prepare, .check = check, .dispatch = dispatch};
+    static GSourceFuncs funcs = {
+        .prepare = ticker_prepare, .check = ticker_check, .dispatch = ticker_dispatch};
     struct ticker *t = (struct ticker *)g_source_new(&funcs, sizeof *t);
 
     t->clock = clock;

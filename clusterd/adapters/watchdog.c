@@ -20,11 +20,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#define RECORD     "watchdog" /* the lease file, in the run directory */
-#define TIMEOUT_MS 10000
-#define PETS       5 /* keepalives per timeout period */
-#define SOFTDOG    "Software Watchdog"
-#define CLASS      "/sys/class/watchdog/"
+#define RECORD            "watchdog" /* the lease file, in the run directory */
+#define TIMEOUT_MS        10000
+#define FEEDS_PER_TIMEOUT 5 /* keepalives per timeout period */
+#define SOFTDOG           "Software Watchdog"
+#define CLASS             "/sys/class/watchdog/"
 
 struct watchdog_device {
     int fd, record;
@@ -42,20 +42,20 @@ struct watchdog_device {
     pthread_t thread;
 };
 
-static const char *identity(const struct watchdog_device *w)
+static const char *device_identity(const struct watchdog_device *w)
 {
     return (const char *)w->info.identity;
 }
 
 static bool is_ipmi(const struct watchdog_device *w)
 {
-    return strcmp(identity(w), WATCHDOG_IPMI) == 0;
+    return strcmp(device_identity(w), WATCHDOG_IPMI) == 0;
 }
 
 /* Returns the longest time between the lease's expiry and the host's reset (W2). */
 static uint32_t reset_ms(const struct watchdog_device *w)
 {
-    return w->timeout_ms * watchdog_expiries(identity(w));
+    return w->timeout_ms * watchdog_expiries(device_identity(w));
 }
 
 /* ---- the lease file, read after a daemon restart ---- */
@@ -96,39 +96,39 @@ static void record_write(const struct watchdog_device *w, uint64_t until_ms, uin
 
 /* Sets the device's timeout, in whole seconds. Returns the timeout that the device chose, which may be
  * longer, or 0 if the device refused. */
-static uint32_t set_wait(const struct watchdog_device *w, uint32_t ms)
+static uint32_t set_device_timeout(const struct watchdog_device *w, uint32_t ms)
 {
     int s = (int)(ms / 1000);
 
     return w->fifo ? ms : ioctl(w->fd, WDIOC_SETTIMEOUT, &s) == 0 ? (uint32_t)s * 1000 : 0;
 }
 
-static void choose_wait(struct watchdog_device *w, uint64_t left_ms)
+static void adjust_device_timeout(struct watchdog_device *w, uint64_t left_ms)
 {
-    uint64_t each_ms = left_ms / watchdog_expiries(identity(w));
+    uint64_t each_ms = left_ms / watchdog_expiries(device_identity(w));
     uint32_t ms = w->coarse ? w->timeout_ms / 2 : watchdog_wait_ms(w->timeout_ms, each_ms), got;
 
     if (ms == w->wait_ms) {
         return;
     }
-    got = set_wait(w, ms);
+    got = set_device_timeout(w, ms);
     if (got == 0 || got > ms) {
         w->coarse = true;
         ms = w->timeout_ms / 2;
-        (void)set_wait(w, ms);
+        (void)set_device_timeout(w, ms);
     }
     w->wait_ms = ms;
 }
 
 /* Writes a byte instead of using WDIOC_KEEPALIVE, because a write also cancels a magic close ('V') left by
  * a previous holder. */
-static void pet(struct watchdog_device *w, uint64_t left_ms)
+static void feed_device(struct watchdog_device *w, uint64_t left_ms)
 {
-    choose_wait(w, left_ms);
+    adjust_device_timeout(w, left_ms);
     atomic_store(&w->error, write(w->fd, w->wait_ms == w->timeout_ms ? "." : ",", 1) == 1 ? 0 : errno);
 }
 
-static void *run(void *ctx)
+static void *feeder_thread(void *ctx)
 {
     struct watchdog_device *w = ctx;
 
@@ -137,28 +137,28 @@ static void *run(void *ctx)
         uint32_t pause_ms;
 
         if (now < until) {
-            pet(w, until - now);
+            feed_device(w, until - now);
         }
-        pause_ms = w->wait_ms / PETS;
+        pause_ms = w->wait_ms / FEEDS_PER_TIMEOUT;
         (void)nanosleep(&(struct timespec){pause_ms / 1000, pause_ms % 1000 * 1000000L}, NULL);
     }
     return NULL;
 }
 
-static int start(struct watchdog_device *w)
+static int start_feeder(struct watchdog_device *w)
 {
     atomic_store(&w->ends, false);
-    return pthread_create(&w->thread, NULL, run, w);
+    return pthread_create(&w->thread, NULL, feeder_thread, w);
 }
 
-static void stop(struct watchdog_device *w)
+static void stop_feeder(struct watchdog_device *w)
 {
     if (!atomic_exchange(&w->ends, true)) {
         (void)pthread_join(w->thread, NULL);
     }
 }
 
-static void lease(void *ctx, uint64_t until_ms, uint64_t span_ms)
+static void extend_lease(void *ctx, uint64_t until_ms, uint64_t span_ms)
 {
     struct watchdog_device *w = ctx;
     int error = atomic_exchange(&w->error, 0);
@@ -174,21 +174,21 @@ static void lease(void *ctx, uint64_t until_ms, uint64_t span_ms)
 
 /* Uses the ioctl, which takes effect immediately. 'V' takes effect only on close, and the daemon may keep
  * running for a long time. */
-static bool disarm(const struct watchdog_device *w)
+static bool disarm_device(const struct watchdog_device *w)
 {
     int off = WDIOS_DISABLECARD;
 
     return w->fifo ? write(w->fd, "V", 1) == 1 : ioctl(w->fd, WDIOC_SETOPTIONS, &off) == 0;
 }
 
-static void release(void *ctx)
+static void release_watchdog(void *ctx)
 {
     struct watchdog_device *w = ctx;
 
-    stop(w);
-    if (!disarm(w)) {
-        lease(w, UINT64_MAX, UINT64_MAX);
-        (void)start(w);
+    stop_feeder(w);
+    if (!disarm_device(w)) {
+        extend_lease(w, UINT64_MAX, UINT64_MAX);
+        (void)start_feeder(w);
         log_error("alarm: cannot disarm the watchdog '%s'; it will reset this host %.1f s after clusterd "
                   "exits, unless clusterd restarts in time",
                   w->path, reset_ms(w) / 1e3);
@@ -225,14 +225,14 @@ static int open_device(struct watchdog_device *w, struct err *err)
 
 /* Finds a timeout whose half the device supports, as watchdog_wait_ms() needs. The result may be longer
  * than configured if the device supports only a few values. */
-static int set_timeout(struct watchdog_device *w, struct err *err)
+static int negotiate_timeout(struct watchdog_device *w, struct err *err)
 {
     uint32_t wanted = (w->timeout_ms + 999) / 1000 * 1000, got = 0;
     int s = 0;
 
     if (!w->fifo) {
         for (uint32_t ms = wanted / 2; ms <= wanted && got == 0; ms += 1000) {
-            got = set_wait(w, ms);
+            got = set_device_timeout(w, ms);
         }
         if (got == 0 && ioctl(w->fd, WDIOC_GETTIMEOUT, &s) < 0) {
             return err_set(err, RC_FAILED, "cannot read the timeout of the watchdog '%s': %s", w->path,
@@ -278,7 +278,7 @@ static bool is_nowayout(const struct watchdog_device *w)
 
 /* ipmi_watchdog can be configured to do nothing when it expires (W6). Returns a warning for the log, or ""
  * if it resets or powers off the host. */
-static const char *ipmi_flaw(void)
+static const char *ipmi_action_warning(void)
 {
     char action[32];
 
@@ -291,7 +291,7 @@ static const char *ipmi_flaw(void)
 
 /* Returns true if this host is itself a VM. Pausing such a host also pauses its watchdog, and the host
  * later resumes without noticing (W4). */
-static bool is_virtual(void)
+static bool host_is_virtual(void)
 {
     FILE *f = fopen("/proc/cpuinfo", "re");
     char line[4096];
@@ -306,23 +306,24 @@ static bool is_virtual(void)
     return found;
 }
 
-static void say(struct watchdog_device *w, bool trusted_anyway)
+static void assess_and_log_trust(struct watchdog_device *w, bool trusted_anyway)
 {
     const char *why =
         w->retired ? "; the watchdog is no longer set in clusterd.conf and will be disarmed once the other "
                      "nodes have stopped relying on it"
-        : is_virtual() ? "; this host is itself a virtual machine, so the watchdog does not fire while that "
-                         "machine is paused (W4)"
-        : w->fifo || strcmp(identity(w), SOFTDOG) == 0
+        : host_is_virtual()
+            ? "; this host is itself a virtual machine, so the watchdog does not fire while that "
+              "machine is paused (W4)"
+        : w->fifo || strcmp(device_identity(w), SOFTDOG) == 0
             ? "; it is a software watchdog, which does not fire if the kernel hangs (W6)"
-        : is_ipmi(w) ? ipmi_flaw()
+        : is_ipmi(w) ? ipmi_action_warning()
         : (w->info.options & WDIOF_MAGICCLOSE) == 0
             ? "; the driver disarms the watchdog if clusterd crashes, so the host would not be reset (W6)"
             : "";
 
     w->trusted = !w->retired && (*why == '\0' || trusted_anyway);
-    log_notice("watchdog '%s' (%.32s) resets this host if it is not fed for %.1f s%s%s", w->path, identity(w),
-               reset_ms(w) / 1e3, why,
+    log_notice("watchdog '%s' (%.32s) resets this host if it is not fed for %.1f s%s%s", w->path,
+               device_identity(w), reset_ms(w) / 1e3, why,
                w->trusted || w->retired ? ""
                                         : "; the other nodes do not rely on this watchdog and need a fence "
                                           "device to recover this host's VMs");
@@ -333,17 +334,17 @@ static void say(struct watchdog_device *w, bool trusted_anyway)
     }
 }
 
-static int begin(struct watchdog_device *w, const struct conf *conf, struct err *err)
+static int activate_watchdog(struct watchdog_device *w, const struct conf *conf, struct err *err)
 {
     int rc = open_device(w, err);
 
-    rc = rc ? rc : set_timeout(w, err);
-    if (rc == 0 && start(w) != 0) {
+    rc = rc ? rc : negotiate_timeout(w, err);
+    if (rc == 0 && start_feeder(w) != 0) {
         rc = err_set(err, RC_FAILED, "cannot start the watchdog thread");
     }
     if (rc == 0) {
-        say(w, conf->watchdog_trusted != 0);
-    } else if (w->fd >= 0 && w->held_ms == 0 && !disarm(w)) {
+        assess_and_log_trust(w, conf->watchdog_trusted != 0);
+    } else if (w->fd >= 0 && w->held_ms == 0 && !disarm_device(w)) {
         log_error("cannot disarm the watchdog '%s'; it will reset this host", w->path);
     }
     return rc;
@@ -383,7 +384,7 @@ struct watchdog_device *watchdog_open(const struct conf *conf, const char *boot,
                       "the watchdog '%s' will reset this host: the previous clusterd process left it armed, "
                       "and the deadline for the next keepalive has passed (W1)",
                       w->path);
-    } else if (begin(w, conf, err) == 0) {
+    } else if (activate_watchdog(w, conf, err) == 0) {
         return w;
     }
     atomic_store(&w->ends, true); /* no thread is running, so none is joined */
@@ -395,8 +396,8 @@ void watchdog_port(struct watchdog_device *w, struct watchdog_port *out)
 {
     if (w != NULL) {
         *out = (struct watchdog_port){.ctx = w,
-                                      .lease = lease,
-                                      .release = release,
+                                      .lease = extend_lease,
+                                      .release = release_watchdog,
                                       .held_ms = w->held_ms,
                                       .span_ms = w->span_ms,
                                       .timeout_ms = reset_ms(w),
@@ -411,7 +412,7 @@ void watchdog_close(struct watchdog_device *w)
         return;
     }
     if (w->fd >= 0) {
-        stop(w);
+        stop_feeder(w);
         (void)close(w->fd);
     }
     if (w->record >= 0) {

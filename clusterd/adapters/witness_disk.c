@@ -23,7 +23,7 @@ struct witness_disk {
 /* ---- the helper process ---- */
 
 /* Reaps the helper, which may exit long after the disk was closed. */
-static gboolean on_end(gint pidfd, GIOCondition cond, gpointer pid)
+static gboolean on_helper_exit(gint pidfd, GIOCondition cond, gpointer pid)
 {
     (void)cond;
     if (waitpid(GPOINTER_TO_INT(pid), NULL, WNOHANG) == 0) {
@@ -34,16 +34,16 @@ static gboolean on_end(gint pidfd, GIOCondition cond, gpointer pid)
 }
 
 /* Returns 0 or an errno value. */
-static int start(const char *program, const char *path, bool device, int talk, int memory)
+static int start_helper(const char *program, const char *path, bool device, int talk, int memory)
 {
-    const char *const argv[] = {program, WITNESS_TALK, device ? "device" : "file", path, NULL};
+    const char *const argv[] = {program, WITNESS_PROTOCOL, device ? "device" : "file", path, NULL};
     const char *const env[] = {NULL};
     const struct child_spec spec = {.path = program, .argv = argv, .env = env, .fd = {talk, memory, -1, -1}};
     struct child c;
     int rc = child_start(&spec, &c);
 
     if (rc == 0) {
-        (void)g_unix_fd_add(c.pidfd, G_IO_IN, on_end, GINT_TO_POINTER(c.pid));
+        (void)g_unix_fd_add(c.pidfd, G_IO_IN, on_helper_exit, GINT_TO_POINTER(c.pid));
     }
     return rc;
 }
@@ -108,7 +108,7 @@ static int disk_open(void *ctx, const char *path, bool device, struct err *err)
     }
     if (rc == 0) {
         d->data = mmap(NULL, WITNESS_PIECE, PROT_READ | PROT_WRITE, MAP_SHARED, memory, 0);
-        rc = d->data == MAP_FAILED ? errno : start(d->cfg.program, path, device, talk[1], memory);
+        rc = d->data == MAP_FAILED ? errno : start_helper(d->cfg.program, path, device, talk[1], memory);
         d->data = d->data == MAP_FAILED ? NULL : d->data;
     }
     d->talk = talk[0];
@@ -126,9 +126,9 @@ static int disk_open(void *ctx, const char *path, bool device, struct err *err)
     return 0;
 }
 
-static int ask(struct witness_disk *d, uint64_t offset, size_t len, bool write)
+static int send_io_request(struct witness_disk *d, uint64_t offset, size_t len, bool write)
 {
-    struct witness_ask a = {.offset = offset, .len = (uint32_t)len, .write = write};
+    struct witness_io_request a = {.offset = offset, .len = (uint32_t)len, .write = write};
 
     if (!d->open || len > WITNESS_PIECE) {
         return RC_USAGE;
@@ -138,7 +138,7 @@ static int ask(struct witness_disk *d, uint64_t offset, size_t len, bool write)
 
 static int disk_read(void *ctx, uint64_t offset, size_t len)
 {
-    return ask(ctx, offset, len, false);
+    return send_io_request(ctx, offset, len, false);
 }
 
 static int disk_write(void *ctx, uint64_t offset, const void *data, size_t len)
@@ -148,7 +148,7 @@ static int disk_write(void *ctx, uint64_t offset, const void *data, size_t len)
     if (d->open && len <= WITNESS_PIECE) {
         memcpy(d->data, data, len);
     }
-    return ask(d, offset, len, true);
+    return send_io_request(d, offset, len, true);
 }
 
 struct witness_disk *witness_disk_new(const struct witness_disk_config *c)

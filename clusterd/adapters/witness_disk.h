@@ -27,12 +27,12 @@ void witness_disk_free(struct witness_disk *d);
 void witness_disk_port(struct witness_disk *d, struct witness_port *port);
 
 /*
- * The helper's protocol. Its arguments are WITNESS_TALK, "device" or "file", and the path. Its standard
+ * The helper's protocol. Its arguments are WITNESS_PROTOCOL, "device" or "file", and the path. Its standard
  * input is a socket with one packet per request or reply; the first reply is the result of opening the
  * disk. Its standard output is WITNESS_PIECE bytes of shared memory that hold the data.
  */
-#define WITNESS_TALK "1" /* the protocol version, which must match exactly */
-struct witness_ask {
+#define WITNESS_PROTOCOL "1" /* the protocol version, which must match exactly */
+struct witness_io_request {
     uint64_t offset;
     uint32_t len;
     uint32_t write; /* 0 for a read */

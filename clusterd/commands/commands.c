@@ -47,7 +47,7 @@ static void list_args(const struct command *command, const struct command_arg *l
     }
 }
 
-static unsigned position(const struct command_arg *const *list, const struct command_arg *a)
+static unsigned index_of_arg(const struct command_arg *const *list, const struct command_arg *a)
 {
     unsigned i = 0;
 
@@ -63,7 +63,7 @@ const struct command_arg *command_arg_next(const struct command *command, const 
     const struct command_arg *list[COMMAND_ARGS_MAX] = {NULL};
 
     list_args(command, list);
-    return list[a == NULL ? 0 : position(list, a) + 1];
+    return list[a == NULL ? 0 : index_of_arg(list, a) + 1];
 }
 
 unsigned command_arg_index(const struct command *command, const struct command_arg *a)
@@ -71,7 +71,7 @@ unsigned command_arg_index(const struct command *command, const struct command_a
     const struct command_arg *list[COMMAND_ARGS_MAX] = {NULL};
 
     list_args(command, list);
-    return position(list, a);
+    return index_of_arg(list, a);
 }
 
 const struct command_arg *command_key(const struct command *command, const char *key)

@@ -3,7 +3,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-static bool skip(const char **at, const char *prefix)
+static bool skip_prefix(const char **at, const char *prefix)
 {
     bool found = strncmp(*at, prefix, strlen(prefix)) == 0;
 
@@ -14,7 +14,7 @@ static bool skip(const char **at, const char *prefix)
 /* Reads "ADDRESS:" or "[ADDRESS]:", if the text begins with one. */
 static bool read_address(const char **at, char out[SUBNET_ADDRESS])
 {
-    bool six = skip(at, "[");
+    bool six = skip_prefix(at, "[");
     size_t len = strcspn(*at, six ? "]" : ":/");
     struct in6_addr bytes;
 
@@ -26,7 +26,7 @@ static bool read_address(const char **at, char out[SUBNET_ADDRESS])
     }
     memcpy(out, *at, len);
     *at += len;
-    return skip(at, six ? "]:" : ":") && inet_pton(six ? AF_INET6 : AF_INET, out, &bytes) == 1;
+    return skip_prefix(at, six ? "]:" : ":") && inet_pton(six ? AF_INET6 : AF_INET, out, &bytes) == 1;
 }
 
 static bool read_port(const char **at, uint16_t *out)
@@ -58,14 +58,14 @@ bool app_check_parse(const char *text, struct app_check *out)
     if (strlen(text) >= APP_CHECK_SIZE || !is_printable(text)) {
         return false;
     }
-    if (skip(&text, "agent:")) {
+    if (skip_prefix(&text, "agent:")) {
         out->kind = APP_CHECK_AGENT;
         memcpy(out->target, text, strlen(text));
         return *text != '\0' && *text != ' ';
     }
-    if (skip(&text, "http:")) {
+    if (skip_prefix(&text, "http:")) {
         out->kind = APP_CHECK_HTTP;
-    } else if (!skip(&text, "tcp:")) {
+    } else if (!skip_prefix(&text, "tcp:")) {
         return false;
     }
     if (!read_address(&text, out->address) || !read_port(&text, &out->port)) {

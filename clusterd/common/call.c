@@ -25,7 +25,7 @@ struct client {
     struct buf answer;
 };
 
-static int unreachable(struct err *err, int error)
+static int report_unreachable(struct err *err, int error)
 {
     if (error == EACCES || error == EPERM) {
         (void)err_set(err, RC_DENIED, "permission denied by clusterd");
@@ -45,7 +45,7 @@ static int unreachable(struct err *err, int error)
     return RC_UNREACHABLE;
 }
 
-void call_rest(struct client *client)
+void call_disconnect(struct client *client)
 {
     if (client != NULL && client->connection != NULL) {
         qb_ipcc_disconnect(client->connection);
@@ -56,7 +56,7 @@ void call_rest(struct client *client)
 void call_free(struct client *client)
 {
     if (client != NULL) {
-        call_rest(client);
+        call_disconnect(client);
         free(client->piece);
         buf_fini(&client->answer);
         free(client);
@@ -71,7 +71,7 @@ static void abandon_connection(struct client *client, int fd)
     if (qb_ipcc_connect_continue(client->connection) != 0) {
         client->connection = NULL;
     }
-    call_rest(client);
+    call_disconnect(client);
 }
 
 /* Returns 0 or an errno value. Connects in two steps with a timeout, because qb_ipcc_connect() would block
@@ -116,7 +116,7 @@ static int client_connect(struct client *client, struct err *err)
         (void)poll(NULL, 0, BUSY_STEP_MS);
         error = try_connect(client);
     }
-    return error == 0 ? 0 : unreachable(err, is_busy(error) ? EAGAIN : error);
+    return error == 0 ? 0 : report_unreachable(err, is_busy(error) ? EAGAIN : error);
 }
 
 static int make_client(struct client **client, struct err *err)
@@ -136,9 +136,9 @@ static int make_client(struct client **client, struct err *err)
 }
 
 /* Reports a request that was sent but not answered. The hint warns that it may have been carried out. */
-static int no_answer(struct client *client, ssize_t n, struct err *err)
+static int report_no_answer(struct client *client, ssize_t n, struct err *err)
 {
-    call_rest(client);
+    call_disconnect(client);
     if (n == -ETIMEDOUT || n == -EAGAIN) {
         (void)err_set(err, RC_TIMED_OUT, "clusterd did not answer within %d s", ANSWER_TIMEOUT_MS / 1000);
         err_hint(err, "the request may still be carried out; check with: clusterctl ops list");
@@ -149,19 +149,19 @@ static int no_answer(struct client *client, ssize_t n, struct err *err)
     return RC_TIMED_OUT;
 }
 
-static int not_sent(struct client *client, ssize_t n, struct err *err)
+static int report_not_sent(struct client *client, ssize_t n, struct err *err)
 {
-    call_rest(client);
+    call_disconnect(client);
     if (n == -EMSGSIZE) {
         (void)err_set(err, RC_BAD_INPUT, "the request is larger than this host's socket send buffer");
         err_hint(err, "raise the limit net.core.wmem_max with sysctl");
         return RC_BAD_INPUT;
     }
-    return unreachable(err, (int)-n);
+    return report_unreachable(err, (int)-n);
 }
 
 /* Waits in short steps, because libqb notices a dead daemon only when a wait times out. */
-static ssize_t receive(struct client *client)
+static ssize_t receive_piece(struct client *client)
 {
     ssize_t n = -ETIMEDOUT;
 
@@ -183,7 +183,7 @@ static int send_text(struct client *client, const char *text, size_t len, struct
     }
     buf_reset(&client->answer);
     n = qb_ipcc_sendv(client->connection, iov, 2);
-    return n < 0 ? not_sent(client, n, err) : 0;
+    return n < 0 ? report_not_sent(client, n, err) : 0;
 }
 
 /* Receives all pieces of the reply and joins them in client->answer. */
@@ -192,11 +192,11 @@ static int receive_text(struct client *client, struct err *err)
     const struct qb_ipc_response_header *piece = (struct qb_ipc_response_header *)(void *)client->piece;
 
     for (;;) {
-        ssize_t n = receive(client);
+        ssize_t n = receive_piece(client);
 
         if (n < (ssize_t)sizeof *piece || piece->size < (int32_t)sizeof *piece || piece->size > n ||
             client->answer.len > IPC_ANSWER_MAX) {
-            return no_answer(client, n, err);
+            return report_no_answer(client, n, err);
         }
         buf_raw(&client->answer, piece + 1, (size_t)piece->size - sizeof *piece);
         if (piece->id != IPC_MORE_ID) {
@@ -205,7 +205,7 @@ static int receive_text(struct client *client, struct err *err)
     }
 }
 
-static const char *text_of(struct json_object *o, const char *key)
+static const char *member_text(struct json_object *o, const char *key)
 {
     struct json_object *value;
 
@@ -225,8 +225,8 @@ static int read_answer(const char *text, size_t len, struct json_object **result
         err_hint(err, "make sure that clusterctl and the running clusterd are the same version");
     } else if (json_object_get_int(rc) != 0) {
         (void)json_object_object_get_ex(answer, "error", &value);
-        code = err_set(err, json_object_get_int(rc), "%s", text_of(value, "message"));
-        err_hint(err, "%s", text_of(value, "hint"));
+        code = err_set(err, json_object_get_int(rc), "%s", member_text(value, "message"));
+        err_hint(err, "%s", member_text(value, "hint"));
         (void)json_object_object_get_ex(value, "causes", result);
         (void)json_object_get(*result);
     } else {

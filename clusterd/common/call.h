@@ -22,7 +22,7 @@ int call_clusterd(struct client **client, const char *command, struct json_objec
 int call_send(struct client **client, const char *command, struct json_object *args, struct err *err);
 int call_receive(struct client *client, struct json_object **result, struct err *err);
 /* Disconnects until the next call, because clusterd accepts only a limited number of clients. */
-void call_rest(struct client *client);
+void call_disconnect(struct client *client);
 void call_free(struct client *client);
 
 #endif

@@ -13,7 +13,7 @@ static bool is_reserved(const char *address)
     struct subnet net;
 
     for (size_t i = 0; i < sizeof ranges / sizeof *ranges; i++) {
-        if (subnet_parse(ranges[i], &net) && subnet_has_text(&net, address)) {
+        if (subnet_parse(ranges[i], &net) && subnet_contains_text(&net, address)) {
             return true;
         }
     }
@@ -50,7 +50,7 @@ int cluster_address_parse(const char *text, char out[SUBNET_ADDRESS], struct err
 }
 
 /* Whether the address is the first of the subnet, or the last (broadcast) address of an IPv4 subnet. */
-static bool is_boundary(const char *address, const struct subnet *net)
+static bool is_network_or_broadcast(const char *address, const struct subnet *net)
 {
     unsigned char bytes[SUBNET_BYTES_MAX] = {0};
     uint32_t four;
@@ -63,8 +63,9 @@ static bool is_boundary(const char *address, const struct subnet *net)
     return memcmp(bytes, net->bytes, sizeof bytes) == 0 || (!net->six && (~four << net->prefix) == 0);
 }
 
-const struct host_address *cluster_address_place(const char *address, const char *host,
-                                                 const struct host_address *list, unsigned n, struct err *err)
+const struct host_address *cluster_address_find_subnet(const char *address, const char *host,
+                                                       const struct host_address *list, unsigned n,
+                                                       struct err *err)
 {
     const struct host_address *best = NULL;
     struct subnet net, best_net;
@@ -81,7 +82,7 @@ const struct host_address *cluster_address_place(const char *address, const char
             return NULL;
         }
         (void)snprintf(text, sizeof text, "%s/%u", a->address, a->prefix);
-        if (subnet_parse(text, &net) && subnet_has_text(&net, address) &&
+        if (subnet_parse(text, &net) && subnet_contains_text(&net, address) &&
             (best == NULL || a->prefix > best->prefix)) {
             best = a;
             best_net = net;
@@ -89,7 +90,7 @@ const struct host_address *cluster_address_place(const char *address, const char
     }
     if (best == NULL) {
         (void)err_set(err, RC_REFUSED, "%s is not in any subnet of host '%s'", address, host);
-    } else if (is_boundary(address, &best_net)) {
+    } else if (is_network_or_broadcast(address, &best_net)) {
         subnet_text(&best_net, text);
         (void)err_set(err, RC_REFUSED, "%s is the network or broadcast address of subnet %s", address, text);
         best = NULL;

@@ -25,8 +25,8 @@ struct host_address {
 int cluster_address_parse(const char *text, char out[SUBNET_ADDRESS], struct err *err);
 /* Returns the host's own address in the smallest subnet that contains `address`, which must be canonical.
  * Returns NULL and sets err if the host cannot hold the address. */
-const struct host_address *cluster_address_place(const char *address, const char *host,
-                                                 const struct host_address *list, unsigned n,
-                                                 struct err *err);
+const struct host_address *cluster_address_find_subnet(const char *address, const char *host,
+                                                       const struct host_address *list, unsigned n,
+                                                       struct err *err);
 
 #endif

@@ -14,7 +14,7 @@ static const struct protocol {
     {"gluster", "24007", 1},
 };
 
-static const struct protocol *find(const char *name)
+static const struct protocol *find_protocol(const char *name)
 {
     for (size_t i = 0; i < sizeof protocols / sizeof *protocols; i++) {
         if (strcmp(protocols[i].name, name) == 0) {
@@ -25,17 +25,17 @@ static const struct protocol *find(const char *name)
 }
 
 /* Avoids tolower(), because host names are ASCII and the process may have any locale. */
-static void lower(char *s)
+static void ascii_lowercase(char *s)
 {
     for (; *s != '\0'; s++) {
         *s = *s >= 'A' && *s <= 'Z' ? (char)(*s - 'A' + 'a') : *s;
     }
 }
 
-bool net_disk_text(const char *protocol, const char *host, const char *port, const char *name,
-                   char out[NET_DISK_SIZE])
+bool net_disk_format(const char *protocol, const char *host, const char *port, const char *name,
+                     char out[NET_DISK_SIZE])
 {
-    const struct protocol *p = find(protocol);
+    const struct protocol *p = find_protocol(protocol);
     bool six = strchr(host, ':') != NULL, rbd = p != NULL && p->port[0] == '\0';
     bool usual = port[0] == '\0' || (p != NULL && strcmp(p->port, port) == 0);
     char server[NET_DISK_SIZE];
@@ -44,7 +44,7 @@ bool net_disk_text(const char *protocol, const char *host, const char *port, con
                  usual ? "" : port) >= (int)sizeof server) {
         return false;
     }
-    lower(server);
+    ascii_lowercase(server);
     return snprintf(out, NET_DISK_SIZE, "%s:%s%s", protocol, rbd ? "" : server, name) < NET_DISK_SIZE;
 }
 
@@ -71,7 +71,7 @@ static bool read_server(const char *text, size_t n, struct net_disk *out)
     return true;
 }
 
-bool net_disk_read(const char *text, struct net_disk *out)
+bool net_disk_parse(const char *text, struct net_disk *out)
 {
     const char *colon = strchr(text, ':'), *slash;
     const struct protocol *p;
@@ -81,7 +81,7 @@ bool net_disk_read(const char *text, struct net_disk *out)
         return false;
     }
     (void)snprintf(out->protocol, sizeof out->protocol, "%.*s", (int)(colon - text), text);
-    p = find(out->protocol);
+    p = find_protocol(out->protocol);
     out->name = colon + 1;
     if (p == NULL || p->port[0] == '\0') {
         return p != NULL;
@@ -100,11 +100,11 @@ bool net_disk_source(const char *disk, char out[NET_DISK_SIZE])
     struct net_disk d;
     const char *end;
 
-    if (!net_disk_read(disk, &d)) {
+    if (!net_disk_parse(disk, &d)) {
         return false;
     }
     end = d.name;
-    for (unsigned i = 0; i < find(d.protocol)->parts; i++) {
+    for (unsigned i = 0; i < find_protocol(d.protocol)->parts; i++) {
         end += i > 0 && *end == '/';
         end += strcspn(end, "/");
     }
@@ -116,7 +116,7 @@ bool net_disk_url(const char *disk, char out[NET_DISK_SIZE + 8])
 {
     struct net_disk d;
 
-    return net_disk_read(disk, &d) &&
+    return net_disk_parse(disk, &d) &&
            snprintf(out, NET_DISK_SIZE + 8, "%s:%s%s", d.protocol, d.host[0] != '\0' ? "//" : "",
                     disk + strlen(d.protocol) + 1) < NET_DISK_SIZE + 8;
 }
@@ -132,17 +132,17 @@ static unsigned count_names(const char *text)
     return n;
 }
 
-const char *net_source(const char *text, char out[NET_DISK_SIZE])
+const char *net_source_normalize(const char *text, char out[NET_DISK_SIZE])
 {
     const struct protocol *p;
     struct net_disk d;
     unsigned names;
 
-    if (!net_disk_read(text, &d)) {
+    if (!net_disk_parse(text, &d)) {
         return "it must begin with a supported protocol, followed by a valid server if the protocol needs "
                "one";
     }
-    p = find(d.protocol);
+    p = find_protocol(d.protocol);
     names = count_names(d.name);
     if (text[strlen(text) - 1] == '/' || strstr(text, "//") != NULL ||
         strpbrk(text, " \t\r\n\\\"'<>&,;") != NULL) {
@@ -157,7 +157,7 @@ const char *net_source(const char *text, char out[NET_DISK_SIZE])
     if (net_host_is_local(d.host)) {
         return "an address such as localhost refers to a different server on each host";
     }
-    if (!net_disk_text(d.protocol, d.host, d.port, d.name, out)) {
+    if (!net_disk_format(d.protocol, d.host, d.port, d.name, out)) {
         return "it is too long";
     }
     if (names == 0) {
@@ -166,7 +166,7 @@ const char *net_source(const char *text, char out[NET_DISK_SIZE])
     return NULL;
 }
 
-bool disk_is_bare(const char *disk)
+bool disk_is_device_or_network(const char *disk)
 {
     return disk[0] != '/' || strncmp(disk, "/dev/", 5) == 0;
 }
@@ -181,7 +181,7 @@ bool disk_name_is_generated(const char *disk)
 
 bool disk_is_named_target(const char *disk)
 {
-    return disk[0] != '\0' && disk_is_bare(disk) && !disk_name_is_generated(disk);
+    return disk[0] != '\0' && disk_is_device_or_network(disk) && !disk_name_is_generated(disk);
 }
 
 bool net_host_is_local(const char *host)
@@ -192,7 +192,7 @@ bool net_host_is_local(const char *host)
     char name[NET_DISK_SIZE];
 
     (void)snprintf(name, sizeof name, "%s", host);
-    lower(name);
+    ascii_lowercase(name);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (strcmp(names[i], name) == 0) {
             return true;

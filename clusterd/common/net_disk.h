@@ -26,10 +26,10 @@ struct net_disk {
 
 /* Builds a disk's name from the attributes in libvirt's XML, each of which may be "". Returns false if the
  * name is too long. */
-bool net_disk_text(const char *protocol, const char *host, const char *port, const char *name,
-                   char out[NET_DISK_SIZE]);
+bool net_disk_format(const char *protocol, const char *host, const char *port, const char *name,
+                     char out[NET_DISK_SIZE]);
 /* Parses a disk's name. Returns false if the protocol is unknown, or the server is missing or invalid. */
-bool net_disk_read(const char *text, struct net_disk *out);
+bool net_disk_parse(const char *text, struct net_disk *out);
 /* Extracts the source from a disk's name. Returns false if the name is invalid. */
 bool net_disk_source(const char *disk, char out[NET_DISK_SIZE]);
 /* Converts a disk's name to the URL that QEMU's tools accept. Returns false if the name is invalid. */
@@ -37,10 +37,10 @@ bool net_disk_url(const char *disk, char out[NET_DISK_SIZE + 8]);
 
 /* Converts a source given by an operator to its canonical form. Returns NULL, or why the source is
  * invalid. */
-const char *net_source(const char *text, char out[NET_DISK_SIZE]);
+const char *net_source_normalize(const char *text, char out[NET_DISK_SIZE]);
 
 /* Whether the disk is a block device or a network disk, rather than a file. */
-bool disk_is_bare(const char *disk);
+bool disk_is_device_or_network(const char *disk);
 
 /* Whether the name has the form that the cluster gives to block devices and network disks that it creates:
  * vm-NAME.mTERM-INDEX (D3). */

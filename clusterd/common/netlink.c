@@ -34,7 +34,7 @@ static void put_attribute(struct request *r, unsigned short type, const void *da
     r->head.nlmsg_len += (uint32_t)RTA_SPACE(len);
 }
 
-static int take_address(struct nlmsghdr *h, struct dump *out)
+static int collect_address(struct nlmsghdr *h, struct dump *out)
 {
     struct ifaddrmsg *m = NLMSG_DATA(h);
     size_t bytes = m->ifa_family == AF_INET ? 4 : 16;
@@ -84,14 +84,14 @@ static int read_reply(int fd, struct dump *out)
                 return h->nlmsg_len >= NLMSG_LENGTH(sizeof(int)) ? -*(int *)NLMSG_DATA(h) : EIO;
             }
             if (h->nlmsg_type == RTM_NEWADDR && out != NULL) {
-                rc = h->nlmsg_len >= NLMSG_SPACE(sizeof(struct ifaddrmsg)) ? take_address(h, out) : EIO;
+                rc = h->nlmsg_len >= NLMSG_SPACE(sizeof(struct ifaddrmsg)) ? collect_address(h, out) : EIO;
             }
         }
     }
     return rc;
 }
 
-static int ask(const struct request *r, struct dump *out)
+static int send_request(const struct request *r, struct dump *out)
 {
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), rc;
 
@@ -103,7 +103,7 @@ static int ask(const struct request *r, struct dump *out)
     return rc;
 }
 
-static struct request request_of(uint16_t type, uint16_t flags)
+static struct request make_request(uint16_t type, uint16_t flags)
 {
     return (struct request){.head = {.nlmsg_len = NLMSG_LENGTH(sizeof(struct ifaddrmsg)),
                                      .nlmsg_type = type,
@@ -112,21 +112,21 @@ static struct request request_of(uint16_t type, uint16_t flags)
 
 int netlink_addresses(struct host_address **list, unsigned *n)
 {
-    struct request r = request_of(RTM_GETADDR, NLM_F_DUMP);
+    struct request r = make_request(RTM_GETADDR, NLM_F_DUMP);
     struct dump all = {.interrupted = true};
     int rc = 0;
 
     /* Each VM that starts or stops changes the list, because its interfaces have link-local addresses. */
     for (unsigned i = 0; i < DUMP_TRIES && rc == 0 && all.interrupted; i++) {
         all = (struct dump){.list = all.list};
-        rc = ask(&r, &all);
+        rc = send_request(&r, &all);
     }
     *list = all.list;
     *n = all.n;
     return rc;
 }
 
-static int change(struct request *r, const char *address, unsigned interface)
+static int change_address(struct request *r, const char *address, unsigned interface)
 {
     bool six = strchr(address, ':') != NULL;
     unsigned char bytes[SUBNET_BYTES_MAX];
@@ -138,27 +138,27 @@ static int change(struct request *r, const char *address, unsigned interface)
     }
     put_attribute(r, IFA_LOCAL, bytes, six ? 16 : 4);
     put_attribute(r, IFA_ADDRESS, bytes, six ? 16 : 4); /* makes an IPv4 removal match the prefix, too */
-    return ask(r, NULL);
+    return send_request(r, NULL);
 }
 
 int netlink_add_floating(const char *address, unsigned interface, bool renew)
 {
     struct request r =
-        request_of(RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | (renew ? NLM_F_REPLACE : NLM_F_EXCL));
+        make_request(RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | (renew ? NLM_F_REPLACE : NLM_F_EXCL));
     const struct ifa_cacheinfo times = {.ifa_valid = CLUSTER_ADDRESS_LIFETIME_S};
     /* The caller has checked for duplicates. */
     const uint32_t flags = IFA_F_NOPREFIXROUTE | (strchr(address, ':') != NULL ? IFA_F_NODAD : 0);
 
     put_attribute(&r, IFA_CACHEINFO, &times, sizeof times);
     put_attribute(&r, IFA_FLAGS, &flags, sizeof flags);
-    return change(&r, address, interface);
+    return change_address(&r, address, interface);
 }
 
 int netlink_remove_floating(const char *address, unsigned interface)
 {
-    struct request r = request_of(RTM_DELADDR, NLM_F_ACK);
+    struct request r = make_request(RTM_DELADDR, NLM_F_ACK);
 
-    return change(&r, address, interface);
+    return change_address(&r, address, interface);
 }
 
 static bool has_full_mask(const struct ifaddrs *entry, bool six)

@@ -5,7 +5,7 @@
 
 #include "common/units.h"
 
-static bool begins_with(const char **text, const char *word)
+static bool skip_prefix(const char **text, const char *word)
 {
     size_t len = strlen(word);
 
@@ -29,18 +29,18 @@ static uint64_t read_unit(const char *text)
         decimal *= 1000;
     }
     text += letter != NULL;
-    if (begins_with(&text, "iB") || begins_with(&text, "i")) {
+    if (skip_prefix(&text, "iB") || skip_prefix(&text, "i")) {
         unit = power > 0 ? binary * 8 : 0;
     } else if (strcmp(text, "bps") == 0) {
         return decimal;
-    } else if (begins_with(&text, "bit")) {
+    } else if (skip_prefix(&text, "bit")) {
         unit = decimal;
-    } else if (begins_with(&text, "B")) {
+    } else if (skip_prefix(&text, "B")) {
         unit = decimal * 8;
     } else {
         unit = binary * 8; /* a bare "M" is binary, as in dd and rsync */
     }
-    (void)begins_with(&text, "/s");
+    (void)skip_prefix(&text, "/s");
     return *text == '\0' ? unit : 0;
 }
 

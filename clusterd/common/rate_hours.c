@@ -76,7 +76,7 @@ bool day_hours_parse(const char *text, unsigned *from, unsigned *to)
     return read_minute(text, '-', from) && read_minute(text + 6, '\0', to) && *from != *to;
 }
 
-bool day_hours_have(unsigned from, unsigned to, unsigned minute)
+bool day_hours_contain(unsigned from, unsigned to, unsigned minute)
 {
     return from < to ? minute >= from && minute < to : minute >= from || minute < to;
 }
@@ -87,7 +87,7 @@ uint64_t rate_at(uint64_t rate, const char *hours, unsigned minute)
     uint64_t one;
 
     for (const char *at = hours; at != NULL && read_hours(at, &h);) {
-        if (day_hours_have(h.from, h.to, minute) && sscanf(h.rate, "%" SCNu64, &one) == 1) {
+        if (day_hours_contain(h.from, h.to, minute) && sscanf(h.rate, "%" SCNu64, &one) == 1) {
             return one;
         }
         at = strchr(at, ',');

@@ -21,7 +21,7 @@ uint64_t rate_at(uint64_t rate, const char *hours, unsigned minute);
 /* Parses a range such as "22:00-06:00" into minutes of the day. The range may cross midnight. Returns
  * false if the text is invalid. */
 bool day_hours_parse(const char *text, unsigned *from, unsigned *to);
-bool day_hours_have(unsigned from, unsigned to, unsigned minute);
+bool day_hours_contain(unsigned from, unsigned to, unsigned minute);
 /* Formats the limits, such as "10 MiB/s, 22:00-06:00 100 MiB/s". */
 void rate_hours_text(uint64_t rate, const char *hours, char *out, size_t size);
 

@@ -56,7 +56,7 @@ static bool is_harmless(enum secret_owner owner, const char *key, size_t len, co
            !has_credentials(value);
 }
 
-const char *secret_shown(enum secret_owner owner, const char *key, const char *value)
+const char *secret_value_or_mask(enum secret_owner owner, const char *key, const char *value)
 {
     return is_harmless(owner, key, strlen(key), value) ? value : SECRET_MASK;
 }
@@ -105,7 +105,7 @@ static void mask_marked(char *text, size_t size, const bool marked[TEXT_MAX])
     text[len] = '\0';
 }
 
-static void mark(bool marked[TEXT_MAX], size_t from, size_t len)
+static void mark_range(bool marked[TEXT_MAX], size_t from, size_t len)
 {
     for (size_t i = from; i < from + len && i < TEXT_MAX; i++) {
         marked[i] = true;
@@ -114,7 +114,7 @@ static void mark(bool marked[TEXT_MAX], size_t from, size_t len)
 
 /* ---- commands in the audit trail ---- */
 
-static bool starts(const char *text, const char *prefix)
+static bool starts_with(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
@@ -126,33 +126,33 @@ static bool is_plain_word(const char *at, size_t len, bool volume)
 
     (void)snprintf(word, sizeof word, "%.*s", (int)len, at);
     if (!volume) {
-        return starts(word, "kind=");
+        return starts_with(word, "kind=");
     }
-    return ocf_agents_is_name(word) || starts(word, "agents=ocf:") || starts(word, "path=/") ||
+    return ocf_agents_is_name(word) || starts_with(word, "agents=ocf:") || starts_with(word, "path=/") ||
            (strchr(word, '=') != NULL && agent_secret(word) == NULL);
 }
 
 void secret_mask_command(char *text, size_t size)
 {
-    bool volume = starts(text, "volume-add "), hiding = false, marked[TEXT_MAX] = {false};
-    const char *at = volume                       ? strstr(text, " agents=")
-                     : starts(text, "alert-add ") ? strstr(text, " recipient=")
-                                                  : NULL;
+    bool volume = starts_with(text, "volume-add "), hiding = false, marked[TEXT_MAX] = {false};
+    const char *at = volume                            ? strstr(text, " agents=")
+                     : starts_with(text, "alert-add ") ? strstr(text, " recipient=")
+                                                       : NULL;
 
     if (at == NULL) {
         return;
     }
     /* A value may contain blanks, so a secret lasts until the next word that is known to be plain. */
-    while (*at != '\0' && !starts(at, " - rejected: ")) {
+    while (*at != '\0' && !starts_with(at, " - rejected: ")) {
         const char *word = at + 1;
         size_t len = strcspn(word, " \n"), key = strcspn(word, "= \n");
 
         if (is_plain_word(word, len, volume)) {
             hiding = false;
         } else if (hiding) {
-            mark(marked, (size_t)(at - text), len + 1);
+            mark_range(marked, (size_t)(at - text), len + 1);
         } else if (key < len) {
-            mark(marked, (size_t)(word - text) + key + 1, len - key - 1);
+            mark_range(marked, (size_t)(word - text) + key + 1, len - key - 1);
             hiding = true;
         }
         at = word + len;
@@ -162,7 +162,7 @@ void secret_mask_command(char *text, size_t size)
 
 /* ---- the output of programs ---- */
 
-static void add(struct buf *list, const char *value, size_t len)
+static void add_secret(struct buf *list, const char *value, size_t len)
 {
     if (len >= SCRUB_MIN) {
         buf_raw(list, value, len);
@@ -176,14 +176,14 @@ static void add_value(struct buf *list, const char *value)
 {
     static const char escaped[] = "'\"\\";
 
-    add(list, value, strlen(value));
+    add_secret(list, value, strlen(value));
     if (strpbrk(value, escaped) == NULL) {
         return;
     }
     while (*value != '\0') {
         size_t len = strcspn(value, escaped);
 
-        add(list, value, len);
+        add_secret(list, value, len);
         value += len + strspn(value + len, escaped);
     }
 }
@@ -213,11 +213,11 @@ static void mark_value(const char *text, const char *value, bool marked[TEXT_MAX
     size_t len = strlen(value), total = strlen(text);
 
     for (const char *at = strstr(text, value); at != NULL; at = strstr(at + 1, value)) {
-        mark(marked, (size_t)(at - text), len);
+        mark_range(marked, (size_t)(at - text), len);
     }
     for (size_t part = CUT_MIN; part < len && part <= total; part++) {
         if (memcmp(text + total - part, value, part) == 0) {
-            mark(marked, total - part, part);
+            mark_range(marked, total - part, part);
         }
     }
 }
@@ -228,7 +228,7 @@ void secret_scrub(const struct buf *list, char *text, size_t size)
     bool marked[TEXT_MAX] = {false};
 
     if (list->failed) {
-        mark(marked, 0, TEXT_MAX);
+        mark_range(marked, 0, TEXT_MAX);
     }
     for (size_t at = 0; !list->failed && at < list->len; at += strlen((const char *)list->data + at) + 1) {
         mark_value(text, (const char *)list->data + at, marked);

@@ -18,7 +18,7 @@
 enum secret_owner { SECRET_FENCE, SECRET_ALERT, SECRET_VOLUME };
 
 /* The value if it is known to be harmless, else SECRET_MASK. */
-const char *secret_shown(enum secret_owner owner, const char *key, const char *value);
+const char *secret_value_or_mask(enum secret_owner owner, const char *key, const char *value);
 /* Masks the value in one line of a volume's agents (common/ocf_agents.h), in place. */
 void secret_mask_agent_line(char *line, size_t size);
 /* Masks the recipient or the agents' parameters in core_describe()'s text of a command, in place. */

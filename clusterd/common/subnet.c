@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* Clears all bits after the prefix. */
-static void cut(unsigned char *bytes, unsigned size, unsigned prefix)
+static void clear_host_bits(unsigned char *bytes, unsigned size, unsigned prefix)
 {
     for (unsigned i = 0; i < size; i++) {
         unsigned bits = prefix > i * 8 ? prefix - i * 8 : 0;
@@ -33,7 +33,7 @@ bool subnet_parse(const char *text, struct subnet *out)
         inet_pton(out->six ? AF_INET6 : AF_INET, address, out->bytes) != 1) {
         return false;
     }
-    cut(out->bytes, out->six ? 16 : 4, out->prefix);
+    clear_host_bits(out->bytes, out->six ? 16 : 4, out->prefix);
     return true;
 }
 
@@ -45,20 +45,20 @@ void subnet_text(const struct subnet *s, char out[SUBNET_SIZE])
     (void)snprintf(out, SUBNET_SIZE, "%s/%u", address, s->prefix);
 }
 
-bool subnet_has(const struct subnet *s, bool six, const void *address)
+bool subnet_contains(const struct subnet *s, bool six, const void *address)
 {
     unsigned char bytes[SUBNET_BYTES_MAX] = {0};
     unsigned size = six ? 16 : 4;
 
     memcpy(bytes, address, size);
-    cut(bytes, size, s->prefix);
+    clear_host_bits(bytes, size, s->prefix);
     return six == s->six && memcmp(bytes, s->bytes, size) == 0;
 }
 
-bool subnet_has_text(const struct subnet *s, const char *address)
+bool subnet_contains_text(const struct subnet *s, const char *address)
 {
     bool six = strchr(address, ':') != NULL;
     unsigned char bytes[SUBNET_BYTES_MAX];
 
-    return inet_pton(six ? AF_INET6 : AF_INET, address, bytes) == 1 && subnet_has(s, six, bytes);
+    return inet_pton(six ? AF_INET6 : AF_INET, address, bytes) == 1 && subnet_contains(s, six, bytes);
 }

@@ -25,8 +25,8 @@ static struct unit_text tenths_text(uint64_t tenths, const char *unit)
     return t;
 }
 
-static struct unit_text two_parts(int64_t ms, int64_t large, const char *large_unit, int64_t small,
-                                  const char *small_unit)
+static struct unit_text two_unit_text(int64_t ms, int64_t large, const char *large_unit, int64_t small,
+                                      const char *small_unit)
 {
     unsigned rest = (unsigned)(ms % large / small) % 60;
     struct unit_text t = tenths_text((uint64_t)(ms / large) * 10, large_unit);
@@ -43,13 +43,13 @@ struct unit_text duration_text(int64_t ms)
     struct unit_text t;
 
     if (ms >= 2 * DAY_MS) {
-        return two_parts(ms, DAY_MS, "d", HOUR, "h");
+        return two_unit_text(ms, DAY_MS, "d", HOUR, "h");
     }
     if (ms >= HOUR) {
-        return two_parts(ms, HOUR, "h", MINUTE, "min");
+        return two_unit_text(ms, HOUR, "h", MINUTE, "min");
     }
     if (ms >= 2 * MINUTE || ms == MINUTE) {
-        return two_parts(ms, MINUTE, "min", SECOND, "s");
+        return two_unit_text(ms, MINUTE, "min", SECOND, "s");
     }
     if (ms >= SECOND || ms == 0) {
         return tenths_text((uint64_t)(ms + 50) / 100, "s");
@@ -131,7 +131,7 @@ static const char *read_quantity(const char *text, uint64_t *thousandths, struct
 
 /* Multiplies a number in thousandths by the unit. Returns false if the unit is 0 or the product exceeds
  * max. */
-static bool scale(uint64_t thousandths, uint64_t unit, uint64_t max, uint64_t *out)
+static bool scale_by_unit(uint64_t thousandths, uint64_t unit, uint64_t max, uint64_t *out)
 {
     if (unit == 0 || thousandths / 1000 > max / unit) {
         return false;
@@ -172,7 +172,7 @@ bool duration_parse(const char *text, int64_t *ms)
     do {
         text = read_quantity(text, &n, &unit);
         if (text == NULL || text[-1] == 'M' || /* systemd reads "M" as months */
-            !scale(n, duration_unit(unit.text), DURATION_MAX - sum, &part)) {
+            !scale_by_unit(n, duration_unit(unit.text), DURATION_MAX - sum, &part)) {
             return false;
         }
         sum += part;
@@ -207,7 +207,7 @@ bool size_parse(const char *text, uint64_t bare, uint64_t max, uint64_t *bytes)
         return false;
     }
     if (unit.text[0] == '\0') { /* a fraction such as "1.5" suggests a forgotten unit */
-        return n % 1000 == 0 && scale(n, bare, max, bytes);
+        return n % 1000 == 0 && scale_by_unit(n, bare, max, bytes);
     }
-    return scale(n, size_unit_bytes(unit.text), max, bytes);
+    return scale_by_unit(n, size_unit_bytes(unit.text), max, bytes);
 }

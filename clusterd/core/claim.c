@@ -25,7 +25,7 @@ static void claim_drop(struct vm *vm, uint32_t node)
  * Records that `source` can no longer migrate the VM anywhere: it has reported the VM's state with no job
  * running, or its QEMU is gone. Earlier reports from the migration's target are now outdated (C1, C5).
  */
-static void source_ended(struct apply *a, struct vm *vm, uint32_t source, bool runs)
+static void migration_source_resolved(struct apply *a, struct vm *vm, uint32_t source, bool runs)
 {
     for (unsigned i = vm->claims; i-- > 0;) {
         struct claim *c = &vm->claim[i];
@@ -67,7 +67,7 @@ bool claim_may_be_received(const struct state *s, const struct vm *vm, uint32_t 
     if (!c->half || c->halted || c->from != 0) {
         return false;
     }
-    return vm->saved.tag == 0 && vm->saved.path[0] != '\0' && !vm_is_cut_off(s, vm, node);
+    return vm->saved.tag == 0 && vm->saved.path[0] != '\0' && !vm_is_disk_fenced(s, vm, node);
 }
 
 bool claim_saved_from(const struct vm *vm, uint32_t node, uint64_t save)
@@ -90,7 +90,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
     uint32_t node = c->node;
     /* A copy that survives on a node whose disk access was blocked can only be stopped, because the VM may
      * have restarted elsewhere (D7). */
-    bool dead = (obs == OBS_RUNNING || obs == OBS_PAUSED) && vm_is_cut_off(a->s, vm, node);
+    bool dead = (obs == OBS_RUNNING || obs == OBS_PAUSED) && vm_is_disk_fenced(a->s, vm, node);
 
     /* If the VM was resumed on placeholders, its memory no longer matches its disks (D13). */
     dead = dead || (obs == OBS_RUNNING && c->placeholders == PLACEHOLDERS_OPEN);
@@ -125,7 +125,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
         vm->ended = vm->claims == 0 && vm->wanted == WANT_RUNNING;
     }
     if (obs != OBS_UNKNOWN) {
-        source_ended(a, vm, node, obs == OBS_RUNNING);
+        migration_source_resolved(a, vm, node, obs == OBS_RUNNING);
     }
     if (vm->op == 0 && vm->wanted == WANT_RUNNING && vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING) {
         vm->owner = vm->claim[0].node; /* otherwise a drain of the old owner would wait forever (L2) */
@@ -137,7 +137,7 @@ void claim_seen(struct apply *a, struct vm *vm, struct claim *c, enum obs_state 
  * failure counters. Also caps `restarts`, because restart_limit may have been lowered since the VM's last
  * start.
  */
-static void begin_anew(const struct state *s, struct vm *vm)
+static void reset_failure_counters(const struct state *s, struct vm *vm)
 {
     if (s->level < 2) {
         return;
@@ -149,7 +149,7 @@ static void begin_anew(const struct state *s, struct vm *vm)
 
 /* Releases the VM's claim on a node that was fenced or has rebooted. The claim stays if a migration may
  * still bring the VM there, or has done so after entry `since`. Returns true in the latter case. */
-static bool lose_claim(struct apply *a, struct vm *vm, uint32_t node, uint64_t since)
+static bool release_claim_of_down_node(struct apply *a, struct vm *vm, uint32_t node, uint64_t since)
 {
     struct claim *c = vm_claim(vm, node);
     bool brought;
@@ -162,7 +162,7 @@ static bool lose_claim(struct apply *a, struct vm *vm, uint32_t node, uint64_t s
     brought = c->arrived > since;
     vm->changed = a->index;
     claim_seen(a, vm, c, c->from != 0 || brought ? OBS_UNKNOWN : OBS_ABSENT);
-    begin_anew(a->s, vm);
+    reset_failure_counters(a->s, vm);
     return brought;
 }
 
@@ -171,7 +171,7 @@ bool node_drop_claims(struct apply *a, uint32_t node, uint64_t since)
     bool doubt = false;
 
     for (unsigned i = 0; i < a->s->vms; i++) {
-        doubt = lose_claim(a, a->s->vm[i], node, since) || doubt;
+        doubt = release_claim_of_down_node(a, a->s->vm[i], node, since) || doubt;
     }
     return doubt;
 }
@@ -179,8 +179,8 @@ bool node_drop_claims(struct apply *a, uint32_t node, uint64_t since)
 void node_drop_cut_off(struct apply *a, uint32_t node, uint64_t since)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
-        if (vm_is_cut_off(a->s, a->s->vm[i], node)) {
-            (void)lose_claim(a, a->s->vm[i], node, since);
+        if (vm_is_disk_fenced(a->s, a->s->vm[i], node)) {
+            (void)release_claim_of_down_node(a, a->s->vm[i], node, since);
         }
     }
     state_touch(a->s, NULL);

@@ -113,7 +113,7 @@ static void disk_fence_deadlines(const struct state *s, void (*cb)(void *ctx, co
         const struct node *n = &s->node[id];
 
         if (n->id != 0 && n->state == NODE_UNCLEAN && !n->ended &&
-            state_fences_of(s, id) > fences_of_power(s, id)) {
+            state_fences_of(s, id) > count_power_fences(s, id)) {
             cb(ctx, &(struct deadline){DL_ENDED, id, n->loss, s->opt.no_quorum_timeout_ms + ENDED_MARGIN_MS});
         }
         for (unsigned i = 0; i < s->fences && (waits & NODE_BIT(id)) != 0; i++) {
@@ -176,7 +176,7 @@ void core_deadlines(const struct state *s, void (*cb)(void *ctx, const struct de
     schedule_deadlines(s, cb, ctx);
     rolling_deadlines(s, cb, ctx);
     for (unsigned i = 0; i < s->volumes; i++) {
-        uint32_t ms = order_full_ms(s, s->volume[i]);
+        uint32_t ms = order_volume_wait_ms(s, s->volume[i]);
 
         volume_deadlines(s, s->volume[i], cb, ctx);
         loss_deadlines(s, s->volume[i], cb, ctx);
@@ -280,7 +280,7 @@ int apply_deadline(struct apply *a)
                           "is running again");
         }
         node_become(a, n, NODE_UNCLEAN); /* N2 */
-        losses_count(a, n);
+        losses_record(a, n);
         return 0;
     case DL_FENCE:
         if (n == NULL || !n->fence_wait || n->fence_tries != a->e->index) {
@@ -333,9 +333,9 @@ int apply_deadline(struct apply *a)
     case DL_SELF_FENCE:
         return deadline_self_fence(a);
     case DL_ENDED:
-        return deadline_ended(a);
+        return deadline_vms_stopped(a);
     case DL_KEY:
-        return deadline_unkeyed(a);
+        return deadline_key_retry(a);
     case DL_LOSS:
         return deadline_loss(a);
     case DL_LIBVIRT:

@@ -175,7 +175,7 @@ static int hours_set(const struct option_row *row, void *base, const char *value
 
 bool hours_have(uint32_t hours, unsigned minute)
 {
-    return hours != 0 && day_hours_have(hours / 1441, hours % 1441, minute);
+    return hours != 0 && day_hours_contain(hours / 1441, hours % 1441, minute);
 }
 
 bool list_next(const char **at, char name[NAME_SIZE])

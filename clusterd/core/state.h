@@ -515,7 +515,7 @@ struct vm {
      * how long it stands still, and what it would take by way of the storage; 0: it does not go that way
      * (drain_time.c). */
     struct vm_leaves {
-        enum exit_way way;
+        enum exit_method way;
         uint32_t end_ms, still_ms, quick_ms;
     } leaves;
     int64_t down_ms; /* when it was lost or ended by itself, until it runs again (tally.h); 0: it was not */

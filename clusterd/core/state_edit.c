@@ -186,7 +186,7 @@ int state_add_volume(struct state *s, struct volume *v)
 
 void state_remove_volume(struct state *s, struct volume *v)
 {
-    default_volume_forget(s, v->name);
+    default_volume_unset_all(s, v->name);
     list_drop((void **)s->volume, s->volumes--, v);
     free(v);
 }

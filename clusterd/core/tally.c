@@ -41,7 +41,7 @@ void tally_vm_ended(struct apply *a, struct vm *vm)
     vm->down_by = TALLY_VM;
 }
 
-static void recovered(struct tally_times *t, int64_t ms)
+static void record_recovery(struct tally_times *t, int64_t ms)
 {
     t->n++;
     t->ms += (uint64_t)ms;
@@ -62,7 +62,7 @@ void tally_op_ended(struct apply *a, const struct op *o)
     a->s->tally.ended[o->kind][o->state]++;
     if (vm != NULL && o->kind == OP_START && o->state == OPS_DONE) {
         if (o->recovery && vm->down_ms != 0 && a->e->time_ms >= vm->down_ms) {
-            recovered(&a->s->tally.recovered[vm->down_by], a->e->time_ms - vm->down_ms);
+            record_recovery(&a->s->tally.recovered[vm->down_by], a->e->time_ms - vm->down_ms);
         }
         vm->down_ms = 0;
     }

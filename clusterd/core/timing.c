@@ -9,13 +9,13 @@
 #define NEW_RING_MS 2000 /* for a new membership to report quorum and exchange first messages */
 #define RESTART_MS  5000 /* for clusterd to restart during an upgrade */
 
-void timing_quorum(struct time_order *o, int64_t ms, int64_t ring)
+void timing_check_quorum(struct timing_constraint *o, int64_t ms, int64_t ring)
 {
     int64_t least = 100 * (ring + NEW_RING_MS) / BEGIN_PERCENT;
     /* A cluster that detects failures slowly may need as long again to report the new ring's quorum. */
     int64_t advised = ring > NEW_RING_MS ? 100 * 2 * ring / BEGIN_PERCENT : least;
 
-    *o = (struct time_order){
+    *o = (struct timing_constraint){
         .ms = ms,
         .holds = ms >= least,
         .why =
@@ -26,18 +26,18 @@ void timing_quorum(struct time_order *o, int64_t ms, int64_t ring)
                    advised);
 }
 
-void timing_grace(struct time_order *o, int64_t ms)
+void timing_check_grace(struct timing_constraint *o, int64_t ms)
 {
-    *o = (struct time_order){.ms = ms,
-                             .holds = ms >= RESTART_MS,
-                             .why =
-                                 "otherwise a node is fenced while its clusterd restarts during an upgrade"};
+    *o = (struct timing_constraint){
+        .ms = ms,
+        .holds = ms >= RESTART_MS,
+        .why = "otherwise a node is fenced while its clusterd restarts during an upgrade"};
     (void)snprintf(o->name, sizeof o->name, "restart_grace_ms");
     (void)snprintf(o->bound, sizeof o->bound, "at least %s", duration_text(RESTART_MS).text);
     (void)snprintf(o->remedy, sizeof o->remedy, "clusterctl option set restart_grace_ms=15000");
 }
 
-void timing_err(const struct time_order *o, struct err *err)
+void timing_err(const struct timing_constraint *o, struct err *err)
 {
     (void)err_set(err, RC_REFUSED, "%s would be %s but must be %s: %s", o->name, duration_text(o->ms).text,
                   o->bound, o->why);

@@ -15,7 +15,7 @@
 #define BEGIN_PERCENT 50
 #define FORCE_PERCENT 85
 
-struct time_order {
+struct timing_constraint {
     char name[80]; /* the timeout's name */
     int64_t ms;
     bool holds;
@@ -26,11 +26,11 @@ struct time_order {
 
 /* Checks no_quorum_timeout_ms. `ring` is how long corosync needs to remove a dead host from its
  * membership. */
-void timing_quorum(struct time_order *o, int64_t ms, int64_t ring);
+void timing_check_quorum(struct timing_constraint *o, int64_t ms, int64_t ring);
 /* Checks restart_grace_ms. */
-void timing_grace(struct time_order *o, int64_t ms);
+void timing_check_grace(struct timing_constraint *o, int64_t ms);
 
 /* Sets err to describe a violated constraint and its remedy. */
-void timing_err(const struct time_order *o, struct err *err);
+void timing_err(const struct timing_constraint *o, struct err *err);
 
 #endif

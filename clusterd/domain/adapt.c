@@ -14,7 +14,7 @@
 #define PATH_SIZE 256
 #define LINE_SIZE 1024
 
-void adapt_say(struct buf *said, const char *fmt, ...)
+void adapt_report_change(struct buf *said, const char *fmt, ...)
 {
     char line[LINE_SIZE];
     va_list ap;
@@ -27,7 +27,7 @@ void adapt_say(struct buf *said, const char *fmt, ...)
     buf_raw(said, "\n", 1);
 }
 
-static bool has(const xmlNode *n, const char *attribute, const char *value)
+static bool attribute_equals(const xmlNode *n, const char *attribute, const char *value)
 {
     xmlChar *text = n ? xmlGetNoNsProp(n, X(attribute)) : NULL;
     bool same = text != NULL && strcmp((const char *)text, value) == 0;
@@ -38,12 +38,12 @@ static bool has(const xmlNode *n, const char *attribute, const char *value)
 
 /* ---- splitting a text into XML documents ---- */
 
-static bool begins(const char *p, const char *end, const char *mark)
+static bool starts_with_markup(const char *p, const char *end, const char *mark)
 {
     return (size_t)(end - p) >= strlen(mark) && memcmp(p, mark, strlen(mark)) == 0;
 }
 
-static const char *behind_blanks(const char *p, const char *end)
+static const char *skip_whitespace(const char *p, const char *end)
 {
     while (p < end && (*p == ' ' || *p == '\t' || *p == '\r' || *p == '\n')) {
         p++;
@@ -51,23 +51,24 @@ static const char *behind_blanks(const char *p, const char *end)
     return p;
 }
 
-unsigned adapt_documents(const char *text, size_t len, struct document all[ADAPT_DOCUMENTS_MAX])
+unsigned adapt_split_documents(const char *text, size_t len, struct document all[ADAPT_DOCUMENTS_MAX])
 {
     const char *end = text + len, *p = memchr(text, '<', len);
     unsigned depth = 0, n = 0;
 
-    while (p != NULL && p < end && *p == '<' && (depth > 0 || !begins(p, end, "</"))) {
-        bool is_element = depth > 0 || (!begins(p, end, "<!") && !begins(p, end, "<?"));
+    while (p != NULL && p < end && *p == '<' && (depth > 0 || !starts_with_markup(p, end, "</"))) {
+        bool is_element =
+            depth > 0 || (!starts_with_markup(p, end, "<!") && !starts_with_markup(p, end, "<?"));
 
         if (depth == 0 && is_element && n++ < ADAPT_DOCUMENTS_MAX) {
             all[n - 1].begin = (size_t)(p - text);
         }
-        p = xml_behind_markup(p, end, &depth);
+        p = xml_skip_markup(p, end, &depth);
         if (p != NULL && depth == 0 && is_element && n <= ADAPT_DOCUMENTS_MAX) {
             all[n - 1].end = (size_t)(p - text);
         }
         if (p != NULL) {
-            p = depth > 0 ? memchr(p, '<', (size_t)(end - p)) : behind_blanks(p, end);
+            p = depth > 0 ? memchr(p, '<', (size_t)(end - p)) : skip_whitespace(p, end);
         }
     }
     if (p != end && n > 0 && n <= ADAPT_DOCUMENTS_MAX) {
@@ -78,12 +79,12 @@ unsigned adapt_documents(const char *text, size_t len, struct document all[ADAPT
 
 /* ---- disks ---- */
 
-static void name_disk(const struct domain_disk *k, char out[PATH_SIZE])
+static void describe_disk(const struct domain_disk *k, char out[PATH_SIZE])
 {
     (void)snprintf(out, PATH_SIZE, "disk '%.200s'", k->target[0] != '\0' ? k->target : k->source);
 }
 
-void adapt_cache(struct domain *d, struct buf *said)
+void adapt_cache_mode(struct domain *d, struct buf *said)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
@@ -101,10 +102,10 @@ void adapt_cache(struct domain *d, struct buf *said)
             (void)xmlAddPrevSibling(k->node->children, driver); /* <source> exists, so there is a child */
         }
         (void)xmlSetProp(driver, X("cache"), X("none"));
-        name_disk(k, name);
-        adapt_say(said,
-                  "%s had no cache mode and now has cache='none', so that its writes survive a host crash",
-                  name);
+        describe_disk(k, name);
+        adapt_report_change(
+            said, "%s had no cache mode and now has cache='none', so that its writes survive a host crash",
+            name);
     }
 }
 
@@ -135,28 +136,28 @@ static bool clean_path(const char *path, char out[PATH_SIZE])
 
 /* Returns the rest of path after the directory, starting with a slash, or NULL if path is not inside the
  * directory. */
-static const char *below(const char *path, const char *folder)
+static const char *path_inside(const char *path, const char *folder)
 {
     size_t len = strcmp(folder, "/") == 0 ? 0 : strlen(folder);
 
     return strncmp(path, folder, len) == 0 && path[len] == '/' && path[len + 1] != '\0' ? path + len : NULL;
 }
 
-const struct domain_volume *adapt_device(const char *path, const struct domain_volume *volume,
-                                         unsigned volumes)
+const struct domain_volume *adapt_volume_of_device(const char *path, const struct domain_volume *volume,
+                                                   unsigned volumes)
 {
     char clean[PATH_SIZE];
 
     for (unsigned i = 0; i < volumes && clean_path(path, clean) && strcmp(path, clean) == 0; i++) {
-        if (volume[i].devices && below(path, volume[i].source) != NULL) {
+        if (volume[i].devices && path_inside(path, volume[i].source) != NULL) {
             return &volume[i];
         }
     }
     return NULL;
 }
 
-const struct domain_volume *adapt_served(const char *disk, const struct domain_volume *volume,
-                                         unsigned volumes)
+const struct domain_volume *adapt_volume_of_net_disk(const char *disk, const struct domain_volume *volume,
+                                                     unsigned volumes)
 {
     /* Reject non-canonical GlusterFS paths, which would give one image many names. */
     bool winds = strncmp(disk, "gluster:", 8) == 0 &&
@@ -172,8 +173,8 @@ const struct domain_volume *adapt_served(const char *disk, const struct domain_v
     return NULL;
 }
 
-bool adapt_path(const char *path, const char *volume_dir, const struct domain_volume *volume,
-                unsigned volumes, char out[PATH_SIZE])
+bool adapt_path_on_volume(const char *path, const char *volume_dir, const struct domain_volume *volume,
+                          unsigned volumes, char out[PATH_SIZE])
 {
     const struct domain_volume *nearest = NULL;
     char clean[PATH_SIZE];
@@ -182,12 +183,12 @@ bool adapt_path(const char *path, const char *volume_dir, const struct domain_vo
     if (!clean_path(path, clean)) {
         return false;
     }
-    if (below(clean, volume_dir) != NULL) {
+    if (path_inside(clean, volume_dir) != NULL) {
         memcpy(out, clean, sizeof clean);
         return strcmp(path, clean) != 0;
     }
     for (unsigned i = 0; i < volumes; i++) {
-        shorter = volume[i].devices ? NULL : below(clean, volume[i].source);
+        shorter = volume[i].devices ? NULL : path_inside(clean, volume[i].source);
         if (shorter != NULL && (rest == NULL || shorter > rest)) {
             rest = shorter;
             nearest = &volume[i];
@@ -199,16 +200,16 @@ bool adapt_path(const char *path, const char *volume_dir, const struct domain_vo
 
 /* Changes a block device's type from 'file' to 'block', because QEMU needs another driver for it and
  * libvirt checks it differently. */
-static void adapt_type(const struct domain_disk *k, struct buf *said)
+static void adapt_type_to_block(const struct domain_disk *k, struct buf *said)
 {
     char name[PATH_SIZE], path[PATH_SIZE];
 
-    name_disk(k, name);
+    describe_disk(k, name);
     (void)snprintf(path, sizeof path, "%s", k->file);
     (void)xmlSetProp(k->node, X("type"), X("block"));
     (void)xmlUnsetProp(k->source_node, X("file"));
     (void)xmlSetProp(k->source_node, X("dev"), X(path));
-    adapt_say(said, "%s now has type='block' because '%s' is a block device", name, path);
+    adapt_report_change(said, "%s now has type='block' because '%s' is a block device", name, path);
 }
 
 void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
@@ -221,21 +222,21 @@ void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_v
         bool is_text = k == &d->nvram && k->file[0] == '\0'; /* <nvram>PATH</nvram> */
         const char *path = is_text ? d->nvram_text : k->file[0] != '\0' ? k->file : k->dev;
 
-        if (adapt_device(path, volume, volumes) != NULL) {
+        if (adapt_volume_of_device(path, volume, volumes) != NULL) {
             if (i < d->n_disks && k->below == 0 && k->file[0] != '\0') {
-                adapt_type(k, said);
+                adapt_type_to_block(k, said);
             }
             continue;
         }
-        if (!adapt_path(path, volume_dir, volume, volumes, to)) {
+        if (!adapt_path_on_volume(path, volume_dir, volume, volumes, to)) {
             continue;
         }
-        name_disk(k, name);
-        adapt_say(said, ADAPT_NEW_PATH,
-                  k == &d->nvram ? "the UEFI variables file"
-                  : k->below > 0 ? "a backing file"
-                                 : name,
-                  to, path);
+        describe_disk(k, name);
+        adapt_report_change(said, ADAPT_NEW_PATH,
+                            k == &d->nvram ? "the UEFI variables file"
+                            : k->below > 0 ? "a backing file"
+                                           : name,
+                            to, path);
         if (is_text) {
             xmlNodeSetContent(k->node, NULL);
             xmlNodeAddContent(k->node, X(to));
@@ -247,7 +248,7 @@ void adapt_paths(struct domain *d, const char *volume_dir, const struct domain_v
 
 /* ---- reboot action and MAC addresses ---- */
 
-void adapt_reboot(struct domain *d, struct buf *said)
+void adapt_on_reboot(struct domain *d, struct buf *said)
 {
     xmlNode *n = xml_child(xmlDocGetRootElement(d->tree), "on_reboot", true);
     xmlChar *text = n ? xmlNodeGetContent(n) : NULL;
@@ -255,14 +256,14 @@ void adapt_reboot(struct domain *d, struct buf *said)
 
     if (strncmp(word, "destroy", 7) == 0 && word[7 + strspn(word + 7, " \t\r\n")] == '\0') {
         xmlNodeSetContent(n, X("restart"));
-        adapt_say(said,
-                  "changed on_reboot from 'destroy' (used for installation) to 'restart'; otherwise a guest "
+        adapt_report_change(
+            said, "changed on_reboot from 'destroy' (used for installation) to 'restart'; otherwise a guest "
                   "reboot would stop the VM");
     }
     xmlFree(text);
 }
 
-static bool is_taken(const char *mac, const struct domain *d, const char *const *other, unsigned n)
+static bool mac_is_in_use(const char *mac, const struct domain *d, const char *const *other, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
         if (strcasestr(other[i], mac) != NULL) {
@@ -309,17 +310,19 @@ void adapt_macs(struct domain *d, const char *const *other, unsigned n, const ui
             continue;
         }
         if (chance == NULL) {
-            adapt_say(said, "network card %u has no MAC address and will be assigned a permanent one", card);
+            adapt_report_change(
+                said, "network card %u has no MAC address and will be assigned a permanent one", card);
             continue;
         }
         do { /* terminates: a cluster has fewer than 2^24 interfaces */
             (void)snprintf(address, sizeof address, "52:54:00:%02x:%02x:%02x", next >> 16 & 0xff,
                            next >> 8 & 0xff, next & 0xff);
             next++;
-        } while (is_taken(address, d, other, n));
+        } while (mac_is_in_use(address, d, other, n));
         put_mac(d, nic, address);
-        adapt_say(said, "network card %u had no MAC address and was assigned the permanent address %s", card,
-                  address);
+        adapt_report_change(said,
+                            "network card %u had no MAC address and was assigned the permanent address %s",
+                            card, address);
     }
 }
 
@@ -332,17 +335,17 @@ static void drop_alias(xmlNode *device)
     xmlChar *name = alias ? xmlGetNoNsProp(alias, X("name")) : NULL;
 
     if (name != NULL && strncmp((const char *)name, "ua-", 3) != 0) {
-        xml_drop(alias);
+        xml_remove_element(alias);
     }
     xmlFree(name);
 }
 
 /* Returns true for a security label that libvirt generated at the start. A user's label is static, or has
  * a <baselabel>. */
-static bool is_made_label(const xmlNode *n)
+static bool is_generated_label(const xmlNode *n)
 {
-    return n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, X("seclabel")) && has(n, "type", "dynamic") &&
-           xml_child(n, "baselabel", true) == NULL;
+    return n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, X("seclabel")) &&
+           attribute_equals(n, "type", "dynamic") && xml_child(n, "baselabel", true) == NULL;
 }
 
 static unsigned drop_labels(xmlNode *root)
@@ -351,8 +354,8 @@ static unsigned drop_labels(xmlNode *root)
 
     for (xmlNode *n = root->children, *next; n != NULL; n = next) {
         next = n->next;
-        if (is_made_label(n)) {
-            xml_drop(n);
+        if (is_generated_label(n)) {
+            xml_remove_element(n);
             dropped++;
         }
     }
@@ -361,20 +364,20 @@ static unsigned drop_labels(xmlNode *root)
 
 /* Removes the <firmware> element, the criteria by which libvirt chose the firmware. libvirt rejects them
  * together with the file that it chose. Returns the number of elements removed. */
-static unsigned drop_choice(xmlNode *os)
+static unsigned drop_firmware_criteria(xmlNode *os)
 {
     xmlNode *choice =
         os != NULL && xmlHasProp(os, X("firmware")) == NULL ? xml_child(os, "firmware", true) : NULL;
 
     if (choice != NULL) {
-        xml_drop(choice);
+        xml_remove_element(choice);
     }
     return choice != NULL;
 }
 
 /* Removes a disk's backing chain. libvirt reads the chain from the image, which stays correct if the chain
  * changes. */
-static unsigned drop_chain(xmlNode *disk)
+static unsigned drop_backing_chain(xmlNode *disk)
 {
     xmlNode *source = xml_child(disk, "source", true), *chain = xml_child(disk, "backingStore", true);
 
@@ -382,7 +385,7 @@ static unsigned drop_chain(xmlNode *disk)
         (void)xmlUnsetProp(source, X("index"));
     }
     if (chain != NULL) {
-        xml_drop(chain);
+        xml_remove_element(chain);
     }
     return chain != NULL;
 }
@@ -392,29 +395,30 @@ static unsigned drop_port(xmlNode *nic)
 {
     xmlNode *source = xml_child(nic, "source", true), *target = xml_child(nic, "target", true);
     xmlChar *dev = target ? xmlGetNoNsProp(target, X("dev")) : NULL;
-    bool port = source != NULL && has(nic, "type", "network") && xmlHasProp(source, X("portid")) != NULL;
+    bool port =
+        source != NULL && attribute_equals(nic, "type", "network") && xmlHasProp(source, X("portid")) != NULL;
 
     if (port) {
         (void)xmlUnsetProp(source, X("portid"));
         (void)xmlUnsetProp(source, X("bridge"));
     }
     if (dev != NULL && strncmp((const char *)dev, "vnet", 4) == 0) {
-        xml_drop(target);
+        xml_remove_element(target);
     }
     xmlFree(dev);
     return port;
 }
 
-static unsigned drop_of_device(xmlNode *device)
+static unsigned drop_device_runtime_data(xmlNode *device)
 {
     drop_alias(device);
     if (xmlStrEqual(device->name, X("disk"))) {
-        return drop_chain(device);
+        return drop_backing_chain(device);
     }
     return xmlStrEqual(device->name, X("interface")) ? drop_port(device) : 0;
 }
 
-void adapt_running(struct domain *d, struct buf *said)
+void adapt_strip_runtime_data(struct domain *d, struct buf *said)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *devices = xml_child(root, "devices", true);
     xmlNode *cpu = xml_child(root, "cpu", true);
@@ -424,24 +428,24 @@ void adapt_running(struct domain *d, struct buf *said)
         return;
     }
     (void)xmlUnsetProp(root, X("id"));
-    dropped = drop_labels(root) + drop_choice(xml_child(root, "os", true));
-    if (has(cpu, "check", "full")) { /* set by libvirt at run time: demands that exact CPU */
+    dropped = drop_labels(root) + drop_firmware_criteria(xml_child(root, "os", true));
+    if (attribute_equals(cpu, "check", "full")) { /* set by libvirt at run time: demands that exact CPU */
         (void)xmlUnsetProp(cpu, X("check"));
         dropped++;
     }
     for (xmlNode *n = devices ? devices->children : NULL; n != NULL; n = n->next) {
-        dropped += n->type == XML_ELEMENT_NODE ? drop_of_device(n) : 0;
+        dropped += n->type == XML_ELEMENT_NODE ? drop_device_runtime_data(n) : 0;
     }
     if (dropped > 0) {
-        adapt_say(said,
-                  "removed libvirt's runtime data from the domain XML, such as security labels and backing "
+        adapt_report_change(
+            said, "removed libvirt's runtime data from the domain XML, such as security labels and backing "
                   "chains; libvirt detects these at each start");
     }
 }
 
 /* ---- host-local media ---- */
 
-static bool has_own_disk(const struct domain *d)
+static bool has_writable_disk(const struct domain *d)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         if (d->disks[i].writable && d->disks[i].source[0] != '\0' &&
@@ -452,11 +456,11 @@ static bool has_own_disk(const struct domain *d)
     return false;
 }
 
-void adapt_media(struct domain *d, const char *volume_dir, struct buf *said)
+void adapt_local_media(struct domain *d, const char *volume_dir, struct buf *said)
 {
     size_t dir = strlen(volume_dir);
 
-    for (size_t i = 0; i < d->n_disks && has_own_disk(d); i++) {
+    for (size_t i = 0; i < d->n_disks && has_writable_disk(d); i++) {
         const struct domain_disk *k = &d->disks[i];
         bool drive = strcmp(k->device, "cdrom") == 0 || strcmp(k->device, "floppy") == 0;
 
@@ -466,7 +470,7 @@ void adapt_media(struct domain *d, const char *volume_dir, struct buf *said)
             continue;
         }
         (void)xmlSetProp(k->source_node, X("startupPolicy"), X("optional"));
-        adapt_say(
+        adapt_report_change(
             said,
             "drive '%s' now has startupPolicy='optional' because '%s' is local to one host; on hosts without "
             "it, the VM starts with an empty drive",

@@ -43,32 +43,32 @@ struct document {
 /* Splits a text into XML documents, because `virt-install --print-xml` prints one for each installation
  * phase. Returns their number, at least 1, and stores the first ADAPT_DOCUMENTS_MAX in all[]. If the text
  * is malformed, the last document contains the error. */
-unsigned adapt_documents(const char *text, size_t len, struct document all[ADAPT_DOCUMENTS_MAX]);
+unsigned adapt_split_documents(const char *text, size_t len, struct document all[ADAPT_DOCUMENTS_MAX]);
 
 #define ADAPT_NEW_PATH                                                                                       \
     "%s now uses the path '%s' instead of '%s', because the new path is valid on every node"
 
 /* Appends one line to `said`. */
-void adapt_say(struct buf *said, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void adapt_report_change(struct buf *said, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Removes white space around names, numbers and paths, which XML formatters add and libvirt does not ignore.
  */
-void adapt_blanks(struct domain *d, struct buf *said);
+void adapt_trim_whitespace(struct domain *d, struct buf *said);
 /* Converts a path to the form VOLUME_DIR/NAME/…. Returns false if the file is on no volume, or already has
  * that path. */
-bool adapt_path(const char *path, const char *volume_dir, const struct domain_volume *volume,
-                unsigned volumes, char out[256]);
+bool adapt_path_on_volume(const char *path, const char *volume_dir, const struct domain_volume *volume,
+                          unsigned volumes, char out[256]);
 /* Like adapt_paths(), for files other than disks: firmware, kernels, ROMs and shared directories. */
 void adapt_other_paths(struct domain *d, const char *volume_dir, const struct domain_volume *volume,
                        unsigned volumes, struct buf *said);
 /* Sets cache='none' on each writable disk that has no cache mode (C4). */
-void adapt_cache(struct domain *d, struct buf *said);
+void adapt_cache_mode(struct domain *d, struct buf *said);
 /* Returns the volume of block devices that contains this path, or NULL. */
-const struct domain_volume *adapt_device(const char *path, const struct domain_volume *volume,
-                                         unsigned volumes);
+const struct domain_volume *adapt_volume_of_device(const char *path, const struct domain_volume *volume,
+                                                   unsigned volumes);
 /* Returns the volume that contains a network disk, given in the format of net_disk.h, or NULL. Pass only
  * network disks, because a file's name could look the same. */
-const struct domain_volume *adapt_served(const char *disk, const struct domain_volume *volume,
-                                         unsigned volumes);
+const struct domain_volume *adapt_volume_of_net_disk(const char *disk, const struct domain_volume *volume,
+                                                     unsigned volumes);
 /* Rewrites the path of each image under a volume's source directory to its path on that volume. With
  * nested sources, the innermost volume wins. A path with '..' is left alone, because a symbolic link could
  * change its meaning. A block device that was declared as a file gets type='block'. */
@@ -81,9 +81,9 @@ void adapt_arrival(struct domain *d, const char *name, const struct domain_arriv
 bool adapt_is_shared(const struct domain *d, const char *target);
 /* Marks host-local removable media as optional, so that the VM can start on other hosts with an empty
  * drive. Does nothing if the VM has no writable disk. */
-void adapt_media(struct domain *d, const char *volume_dir, struct buf *said);
+void adapt_local_media(struct domain *d, const char *volume_dir, struct buf *said);
 /* Changes on_reboot from 'destroy', which only an installation needs, to 'restart'. */
-void adapt_reboot(struct domain *d, struct buf *said);
+void adapt_on_reboot(struct domain *d, struct buf *said);
 /* Gives each network interface without a MAC address one that is in none of the n other domain XMLs.
  * *chance is the random start of the search. If chance is NULL, only reports that addresses will be
  * assigned. */
@@ -91,6 +91,6 @@ void adapt_macs(struct domain *d, const char *const *other, unsigned n, const ui
                 struct buf *said);
 /* If the XML is from a running domain (it has an id), removes the runtime data that would tie the next
  * start to that host and run. Data that libvirt ignores anyway may be removed without a report. */
-void adapt_running(struct domain *d, struct buf *said);
+void adapt_strip_runtime_data(struct domain *d, struct buf *said);
 
 #endif

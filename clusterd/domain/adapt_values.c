@@ -54,7 +54,7 @@ static void set_value(xmlNode *n, const xmlChar *attribute, const char *value)
     }
 }
 
-static void trim(xmlNode *n, const xmlChar *attribute, struct buf *said)
+static void trim_value(xmlNode *n, const xmlChar *attribute, struct buf *said)
 {
     AUTO_XML_TEXT xmlChar *value = get_value(n, attribute);
     char *text = value != NULL ? (char *)value + strspn((char *)value, BLANKS) : NULL;
@@ -66,13 +66,14 @@ static void trim(xmlNode *n, const xmlChar *attribute, struct buf *said)
     if (len > 0 && len < strlen((char *)value)) {
         text[len] = '\0';
         set_value(n, attribute, text);
-        adapt_say(said, "removed the white space around '%.255s' in <%s>, because libvirt would keep it",
-                  text, (const char *)n->name);
+        adapt_report_change(said,
+                            "removed the white space around '%.255s' in <%s>, because libvirt would keep it",
+                            text, (const char *)n->name);
     }
 }
 
 /* Values that the guest sees, such as serial numbers and passwords, are not listed. */
-void adapt_blanks(struct domain *d, struct buf *said)
+void adapt_trim_whitespace(struct domain *d, struct buf *said)
 {
     static const char elements[] =
         " name uuid genid title memory currentMemory maxMemory vcpu iothreads type "
@@ -83,11 +84,11 @@ void adapt_blanks(struct domain *d, struct buf *said)
 
     for (xmlNode *n = xmlDocGetRootElement(d->tree); n != NULL; n = next_element(n)) {
         if (is_listed(n->name, elements)) {
-            trim(n, NULL, said);
+            trim_value(n, NULL, said);
         }
         for (const xmlAttr *a = n->properties; a != NULL; a = a->next) {
             if (is_listed(a->name, attributes)) {
-                trim(n, a->name, said);
+                trim_value(n, a->name, said);
             }
         }
     }
@@ -119,9 +120,9 @@ void adapt_other_paths(struct domain *d, const char *volume_dir, const struct do
             AUTO_XML_TEXT xmlChar *path = here ? get_value(n, attribute) : NULL;
             char to[ADMIT_PATH_SIZE];
 
-            if (path != NULL && adapt_path((const char *)path, volume_dir, volume, volumes, to)) {
+            if (path != NULL && adapt_path_on_volume((const char *)path, volume_dir, volume, volumes, to)) {
                 set_value(n, attribute, to);
-                adapt_say(said, ADAPT_NEW_PATH, places[i].what, to, (const char *)path);
+                adapt_report_change(said, ADAPT_NEW_PATH, places[i].what, to, (const char *)path);
             }
         }
     }

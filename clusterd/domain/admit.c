@@ -25,7 +25,7 @@ int admit_refuse(struct err *err, int rc, const xmlNode *where, const char *msg)
 /* ---- name and UUID ---- */
 
 /* Sets the text of the root's child element `name`. Creates the element, after <name>, if it is missing. */
-static int put_element(struct domain *d, const char *name, const char *text)
+static int set_root_child_text(struct domain *d, const char *name, const char *text)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree);
     xmlNode *n = xml_child(root, name, true), *before = xml_child(root, "name", true);
@@ -49,7 +49,7 @@ static int put_element(struct domain *d, const char *name, const char *text)
 }
 
 /* Validates and stores the VM's name. Unless `name` is NULL, it overrides the name in the XML. */
-static int take_name(struct domain_vm *vm, const char *name, struct err *err)
+static int admit_name(struct domain_vm *vm, const char *name, struct err *err)
 {
     if (name == NULL && vm->domain.name[0] == '\0') {
         (void)err_set(err, RC_BAD_INPUT, "the domain XML has no <name>");
@@ -84,7 +84,7 @@ static int uuid_random(char out[40], struct err *err)
     return 0;
 }
 
-static int take_uuid(struct domain_vm *vm, bool draft, struct err *err)
+static int admit_uuid(struct domain_vm *vm, bool draft, struct err *err)
 {
     const struct domain_text *given = &vm->domain.uuid_text;
 
@@ -102,10 +102,10 @@ static int take_uuid(struct domain_vm *vm, bool draft, struct err *err)
 
 /* ---- memory and vCPUs ---- */
 
-static int take_memory(struct domain_vm *vm, struct err *err)
+static int admit_memory(struct domain_vm *vm, struct err *err)
 {
     const struct domain_text *memory = &vm->domain.memory;
-    uint64_t v, scale = size_unit(vm->domain.memory_unit);
+    uint64_t v, scale = size_unit_scale(vm->domain.memory_unit);
 
     if (memory->node == NULL) {
         (void)err_set(err, RC_BAD_INPUT, "the domain XML does not specify the VM's memory size");
@@ -117,7 +117,7 @@ static int take_memory(struct domain_vm *vm, struct err *err)
         err_hint(err, "valid units are b, KB, KiB, MB, MiB, GB, GiB, TB and TiB");
         return RC_BAD_INPUT;
     }
-    if (!size_number(memory->text, (SIZE_MEMORY_MIB_MAX << 20) / scale, &v)) {
+    if (!size_parse_number(memory->text, (SIZE_MEMORY_MIB_MAX << 20) / scale, &v)) {
         return admit_refuse(err, RC_BAD_INPUT, memory->node,
                             "the memory size must be a positive integer, and at most 64 TiB");
     }
@@ -125,12 +125,12 @@ static int take_memory(struct domain_vm *vm, struct err *err)
     return 0;
 }
 
-static int take_cpus(struct domain_vm *vm, struct err *err)
+static int admit_cpus(struct domain_vm *vm, struct err *err)
 {
     const struct domain_text *vcpu = &vm->domain.vcpu;
     uint64_t v = 1;
 
-    if (vcpu->node != NULL && !size_number(vcpu->text, SIZE_CPUS_MAX, &v)) {
+    if (vcpu->node != NULL && !size_parse_number(vcpu->text, SIZE_CPUS_MAX, &v)) {
         return admit_refuse(err, RC_BAD_INPUT, vcpu->node, "<vcpu> must be an integer from 1 to 4096");
     }
     vm->cpus = (uint32_t)v;
@@ -141,7 +141,7 @@ static int take_cpus(struct domain_vm *vm, struct err *err)
 
 /* ---- networks ---- */
 
-static int take_network(struct domain_vm *vm, const struct domain_device *nic, struct err *err)
+static int admit_network(struct domain_vm *vm, const struct domain_device *nic, struct err *err)
 {
     char full[NAME_SIZE];
     int n = snprintf(full, sizeof full, "%s:%s", nic->type, nic->source);
@@ -165,21 +165,21 @@ static int take_network(struct domain_vm *vm, const struct domain_device *nic, s
 
 /* Collects the VM's networks and bridges. Other interfaces either need nothing from the host, or use a
  * host device, which domain_check_devices() checks. */
-static void take_networks(struct domain_vm *vm, struct errs *all)
+static void admit_networks(struct domain_vm *vm, struct errs *all)
 {
     for (size_t i = 0; i < vm->domain.n_devices; i++) {
         const struct domain_device *dev = &vm->domain.devices[i];
 
         if (strcmp(dev->kind, "interface") == 0 &&
             (strcmp(dev->type, "network") == 0 || strcmp(dev->type, "bridge") == 0)) {
-            (void)errs_keep(all, take_network(vm, dev, errs_next(all)));
+            (void)errs_keep(all, admit_network(vm, dev, errs_next(all)));
         }
     }
 }
 
 /* ---- parsing and admitting the domain ---- */
 
-static int check_kind(const struct domain *d, struct err *err)
+static int check_domain_type(const struct domain *d, struct err *err)
 {
     const xmlNode *root = xmlDocGetRootElement(d->tree);
 
@@ -201,7 +201,7 @@ static int check_kind(const struct domain *d, struct err *err)
 }
 
 /* Sets the XML text that the cluster stores: the operator's original text, unless something was changed. */
-static int keep_text(struct domain_vm *vm, const char *xml, size_t len, struct err *err)
+static int set_stored_xml(struct domain_vm *vm, const char *xml, size_t len, struct err *err)
 {
     struct domain *d = &vm->domain;
     bool other_name = strcmp(d->name, vm->name) != 0, other_uuid = strcmp(d->uuid_text.text, vm->uuid) != 0;
@@ -213,10 +213,10 @@ static int keep_text(struct domain_vm *vm, const char *xml, size_t len, struct e
         return d->xml != NULL ? 0 : err_set(err, RC_NO_MEMORY, "out of memory");
     }
     if (rc == 0 && other_name) {
-        rc = put_element(d, "name", vm->name);
+        rc = set_root_child_text(d, "name", vm->name);
     }
     if (rc == 0 && other_uuid) {
-        rc = put_element(d, "uuid", vm->uuid);
+        rc = set_root_child_text(d, "uuid", vm->uuid);
     }
     if (rc != 0 || domain_renew(d) != 0) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
@@ -241,7 +241,7 @@ static int read_tree(struct domain *d, const char *xml, size_t len, struct err *
 
 /* Parses one of several documents. The text before it is replaced with spaces, so that errors have the
  * right line numbers. */
-static int read_part(struct domain *d, const char *xml, size_t begin, size_t end, struct err *err)
+static int parse_document(struct domain *d, const char *xml, size_t begin, size_t end, struct err *err)
 {
     char *text = malloc(end);
     int rc;
@@ -265,13 +265,13 @@ static bool is_of_other_vm(const struct domain *a, const struct domain *b)
 
 /* Parses the document to admit, and stores its position in *at. If the text has several documents, all
  * must describe the same VM. */
-static int read_one(struct domain_vm *vm, const char *xml, size_t len, const struct admission *in,
-                    struct document *at, struct err *err)
+static int parse_selected_document(struct domain_vm *vm, const char *xml, size_t len,
+                                   const struct admission *in, struct document *at, struct err *err)
 {
     static const char last[] = "the file contains several definitions of the VM; using the last, because the "
                                "earlier ones are only for installing the guest OS\n";
     struct document part[ADAPT_DOCUMENTS_MAX];
-    unsigned n = adapt_documents(xml, len, part);
+    unsigned n = adapt_split_documents(xml, len, part);
     int rc = 0;
 
     *at = (struct document){0, len};
@@ -282,7 +282,7 @@ static int read_one(struct domain_vm *vm, const char *xml, size_t len, const str
         struct domain before = vm->domain;
 
         vm->domain = (struct domain){.tree = NULL};
-        rc = read_part(&vm->domain, xml, part[i].begin, part[i].end, err);
+        rc = parse_document(&vm->domain, xml, part[i].begin, part[i].end, err);
         if (rc == 0 && i > 0 && is_of_other_vm(&vm->domain, &before)) {
             n = ADAPT_DOCUMENTS_MAX + 1;
         }
@@ -298,7 +298,7 @@ static int read_one(struct domain_vm *vm, const char *xml, size_t len, const str
         domain_fini(&vm->domain);
         vm->domain = (struct domain){.tree = NULL};
         *at = part[0];
-        return read_part(&vm->domain, xml, at->begin, at->end, err);
+        return parse_document(&vm->domain, xml, at->begin, at->end, err);
     }
     at->end = len;
     if (rc == 0 && !in->installs) {
@@ -317,13 +317,13 @@ static int read_domain(struct domain_vm *vm, const char *xml, size_t len, const 
         err_hint(err, "remove comments and metadata from the domain XML");
         return RC_BAD_INPUT;
     }
-    rc = read_one(vm, xml, len, in, at, err);
+    rc = parse_selected_document(vm, xml, len, in, at, err);
     vm->runs = rc == 0 && xmlHasProp(xmlDocGetRootElement(vm->domain.tree), (const xmlChar *)"id") != NULL;
-    return rc != 0 ? rc : check_kind(&vm->domain, err);
+    return rc != 0 ? rc : check_domain_type(&vm->domain, err);
 }
 
 /* Reads the tree again if a change was reported since *seen, so that the next step sees the new values. */
-static int refresh(struct domain_vm *vm, size_t *seen)
+static int reread_if_changed(struct domain_vm *vm, size_t *seen)
 {
     bool changed = vm->adapted.len != *seen;
 
@@ -337,23 +337,23 @@ static void drop_root_prefix(struct domain *d, struct buf *said)
     xmlNode *root = xmlDocGetRootElement(d->tree);
 
     if (root->ns != NULL && root->ns->prefix != NULL) {
-        adapt_say(said, "removed the prefix '%.40s' from the <domain> element",
-                  (const char *)root->ns->prefix);
+        adapt_report_change(said, "removed the prefix '%.40s' from the <domain> element",
+                            (const char *)root->ns->prefix);
         xmlSetNs(root, NULL);
     }
 }
 
 /* Applies the adaptations that need no random numbers, and so give the same result each time. */
-static int adapt(struct domain_vm *vm, const struct admission *in, struct err *err)
+static int adapt_domain(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
     struct domain *d = &vm->domain;
     size_t seen = vm->adapted.len;
-    bool ran = firmware_disconnect(d); /* true for the live XML of a cluster VM with a TPM */
+    bool ran = firmware_undo_external_tpm(d); /* true for the live XML of a cluster VM with a TPM */
     int rc = 0;
 
     if (!in->as_level_6) { /* d's values are already trimmed */
         drop_root_prefix(d, &vm->adapted);
-        adapt_blanks(d, &vm->adapted);
+        adapt_trim_whitespace(d, &vm->adapted);
         mac_adapt(d, &vm->adapted);
     }
     if (in->arrival != NULL) { /* all its paths belong to the source host */
@@ -363,30 +363,31 @@ static int adapt(struct domain_vm *vm, const struct admission *in, struct err *e
         adapt_paths(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
         if (!in->as_level_6) {
             adapt_other_paths(d, in->volume_dir, in->volume, in->volumes, &vm->adapted);
-            rc = refresh(vm, &seen);
+            rc = reread_if_changed(vm, &seen);
         }
     }
     if (rc != 0) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    adapt_cache(d, &vm->adapted);
+    adapt_cache_mode(d, &vm->adapted);
     if (!in->first && !in->has_old_nodes) {
-        adapt_media(d, in->volume_dir, &vm->adapted);
+        adapt_local_media(d, in->volume_dir, &vm->adapted);
     }
     if (!in->first) { /* an installation needs its medium, and must stop at the reboot */
-        adapt_reboot(d, &vm->adapted);
+        adapt_on_reboot(d, &vm->adapted);
     }
-    rc = ran ? domain_renew(d) : refresh(vm, &seen);
+    rc = ran ? domain_renew(d) : reread_if_changed(vm, &seen);
     return rc == 0 ? 0 : err_set(err, RC_NO_MEMORY, "out of memory");
 }
 
-static bool has_devices(const struct admission *in, const struct domain *d)
+static bool has_non_file_disks(const struct admission *in, const struct domain *d)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
 
-        if (strcmp(k->type, "network") == 0 ? adapt_served(k->source, in->volume, in->volumes) != NULL
-                                            : adapt_device(k->dev, in->volume, in->volumes) != NULL) {
+        if (strcmp(k->type, "network") == 0
+                ? adapt_volume_of_net_disk(k->source, in->volume, in->volumes) != NULL
+                : adapt_volume_of_device(k->dev, in->volume, in->volumes) != NULL) {
             return true;
         }
     }
@@ -395,15 +396,16 @@ static bool has_devices(const struct admission *in, const struct domain *d)
 
 /* Chooses the firmware directory for a VM with block devices or network disks: on the first volume that
  * holds files. Returns false if there is none. */
-static bool first_folder(const struct admission *in, const struct domain_vm *vm, char out[FIRMWARE_PATH_SIZE])
+static bool fallback_firmware_dir(const struct admission *in, const struct domain_vm *vm,
+                                  char out[FIRMWARE_PATH_SIZE])
 {
     char volume[FIRMWARE_PATH_SIZE];
 
-    for (unsigned i = 0; i < in->volumes && has_devices(in, &vm->domain); i++) {
+    for (unsigned i = 0; i < in->volumes && has_non_file_disks(in, &vm->domain); i++) {
         if (!in->volume[i].devices) {
             return snprintf(volume, sizeof volume, "%s/%s", in->volume_dir, in->volume[i].name) <
                        (int)sizeof volume &&
-                   firmware_folder_on(volume, vm->name, vm->uuid, out);
+                   firmware_dir_on_volume(volume, vm->name, vm->uuid, out);
         }
     }
     return false;
@@ -418,9 +420,9 @@ static int place_firmware(struct domain_vm *vm, const struct admission *in, stru
     if (in->has_old_nodes) {
         return 0;
     }
-    if (firmware_new_folder(&vm->domain, vm->name, vm->uuid, in->volume_dir, folder) ||
-        first_folder(in, vm, folder)) {
-        firmware_place_in(&vm->domain, vm->name, folder, in->volume_dir, true, &vm->adapted);
+    if (firmware_choose_dir(&vm->domain, vm->name, vm->uuid, in->volume_dir, folder) ||
+        fallback_firmware_dir(in, vm, folder)) {
+        firmware_assign_paths_in(&vm->domain, vm->name, folder, in->volume_dir, true, &vm->adapted);
     }
     return vm->adapted.len == before || domain_renew(&vm->domain) == 0
                ? 0
@@ -429,12 +431,12 @@ static int place_firmware(struct domain_vm *vm, const struct admission *in, stru
 
 /* Removes runtime data and assigns MAC addresses. Runs only after all checks have passed, because they
  * need the backing chains. */
-static int settle(struct domain_vm *vm, const struct admission *in, struct errs *all)
+static int finish_admission(struct domain_vm *vm, const struct admission *in, struct errs *all)
 {
     size_t before = vm->adapted.len;
     uint32_t chance = 0;
 
-    adapt_running(&vm->domain, &vm->adapted);
+    adapt_strip_runtime_data(&vm->domain, &vm->adapted);
     if (vm->adapted.len > before) {
         if (domain_renew(&vm->domain) != 0) {
             return err_set(errs_next(all), RC_NO_MEMORY, "out of memory");
@@ -458,20 +460,20 @@ int domain_admit(struct domain_vm *vm, const char *xml, size_t len, const struct
     vm->host_cache = in->host_cache;
     all->n = all->more = 0;
     if (errs_keep(all, read_domain(vm, xml, len, in, &at, errs_next(all))) != 0 ||
-        errs_keep(all, adapt(vm, in, errs_next(all))) != 0) {
+        errs_keep(all, adapt_domain(vm, in, errs_next(all))) != 0) {
         return all->v[0].rc;
     }
-    (void)errs_keep(all, take_name(vm, in->name, errs_next(all)));
-    (void)errs_keep(all, take_uuid(vm, in->draft, errs_next(all)));
-    (void)errs_keep(all, take_memory(vm, errs_next(all)));
-    (void)errs_keep(all, take_cpus(vm, errs_next(all)));
+    (void)errs_keep(all, admit_name(vm, in->name, errs_next(all)));
+    (void)errs_keep(all, admit_uuid(vm, in->draft, errs_next(all)));
+    (void)errs_keep(all, admit_memory(vm, errs_next(all)));
+    (void)errs_keep(all, admit_cpus(vm, errs_next(all)));
     if (vm->name[0] != '\0' && errs_keep(all, place_firmware(vm, in, errs_next(all))) != 0) {
         return all->v[0].rc;
     }
     admit_disks(vm, in, all);
-    take_networks(vm, all);
-    if (all->n == 0 && errs_keep(all, settle(vm, in, all)) == 0) {
-        (void)errs_keep(all, keep_text(vm, xml + at.begin, at.end - at.begin, errs_next(all)));
+    admit_networks(vm, all);
+    if (all->n == 0 && errs_keep(all, finish_admission(vm, in, all)) == 0) {
+        (void)errs_keep(all, set_stored_xml(vm, xml + at.begin, at.end - at.begin, errs_next(all)));
     }
     return all->n > 0 ? all->v[0].rc : 0;
 }

@@ -41,7 +41,7 @@ static int check_tpm(const struct domain_device *tpm, bool refused, struct err *
 /* Refuses managed PCI passthrough. On another host, the same address may be the disk controller or
  * corosync's network card. Managed USB devices, which virt-manager creates, are allowed, because libvirt
  * detaches nothing from the host for them. */
-static int check_managed(const struct domain_device *dev, struct err *err)
+static int check_not_managed_pci(const struct domain_device *dev, struct err *err)
 {
     if (strcmp(dev->managed, "yes") != 0 ||
         (strcmp(dev->type, "pci") != 0 && strcmp(dev->type, "hostdev") != 0)) {
@@ -75,7 +75,7 @@ static const struct {
      "use a disk on a volume instead"},
 };
 
-static int check_unfit(const xmlNode *n, struct err *err)
+static int check_device_supported(const xmlNode *n, struct err *err)
 {
     for (size_t i = 0; i < sizeof unfit / sizeof *unfit; i++) {
         xmlChar *value = xmlStrEqual(n->name, (const xmlChar *)unfit[i].device)
@@ -97,13 +97,13 @@ static int check_unfit(const xmlNode *n, struct err *err)
     return 0;
 }
 
-static int check_all_unfit(const struct domain *d, struct errs *all)
+static int check_devices_supported(const struct domain *d, struct errs *all)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", d->tidy);
     int first = 0;
 
     for (const xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
-        int rc = n->type == XML_ELEMENT_NODE ? errs_keep(all, check_unfit(n, errs_next(all))) : 0;
+        int rc = n->type == XML_ELEMENT_NODE ? errs_keep(all, check_device_supported(n, errs_next(all))) : 0;
 
         first = first != 0 ? first : rc;
     }
@@ -113,12 +113,12 @@ static int check_all_unfit(const struct domain *d, struct errs *all)
 int domain_check_devices(const struct domain *d, struct errs *all)
 {
     bool refused = all->n > 0;
-    int first = check_all_unfit(d, all);
+    int first = check_devices_supported(d, all);
 
     for (size_t i = 0; i < d->n_devices; i++) {
         const struct domain_device *dev = &d->devices[i];
         int rc = errs_keep(all, strcmp(dev->kind, "tpm") == 0 ? check_tpm(dev, refused, errs_next(all))
-                                                              : check_managed(dev, errs_next(all)));
+                                                              : check_not_managed_pci(dev, errs_next(all)));
 
         rc = rc != 0 ? rc : errs_keep(all, mac_check(dev, errs_next(all)));
         first = first != 0 ? first : rc;

@@ -38,12 +38,12 @@ static bool volume_of(const char *path, const char *volume_dir, char name[NAME_S
 
 static bool is_device(const struct admission *in, const char *path)
 {
-    return adapt_device(path, in->volume, in->volumes) != NULL;
+    return adapt_volume_of_device(path, in->volume, in->volumes) != NULL;
 }
 
 /* Adds the path to the VM's list of disks. */
-static int keep_path(struct domain_vm *vm, const xmlNode *where, const char *path, bool writable,
-                     struct err *err)
+static int record_disk_path(struct domain_vm *vm, const xmlNode *where, const char *path, bool writable,
+                            struct err *err)
 {
     char shown[ADMIT_PATH_SIZE];
     struct domain_path *disk;
@@ -65,7 +65,7 @@ static int keep_path(struct domain_vm *vm, const xmlNode *where, const char *pat
 
 /* Returns the length of the directory to suggest as a volume's source, or 0 if there is none. A directory
  * that is named after the VM is skipped, because the volume should also hold other VMs. */
-static int source_length(const char *path, const char *vm, const char *volume_dir)
+static int suggested_source_length(const char *path, const char *vm, const char *volume_dir)
 {
     const char *end = strrchr(path, '/');
     size_t name = strlen(vm), len = end != NULL ? (size_t)(end - path) : 0;
@@ -93,7 +93,7 @@ static int add_path(struct domain_vm *vm, const struct admission *in, const xmlN
     memcpy(shown, path, strlen(path) + 1);
     xml_printable(shown);
     if (!volume_of(path, in->volume_dir, volume) && !is_device(in, path)) {
-        int source = source_length(shown, vm->name, in->volume_dir);
+        int source = suggested_source_length(shown, vm->name, in->volume_dir);
 
         (void)err_set(err, RC_REFUSED, "line %ld of the domain XML: %s '%s' is not on a shared volume",
                       xmlGetLineNo(where), what, shown);
@@ -110,7 +110,7 @@ static int add_path(struct domain_vm *vm, const struct admission *in, const xmlN
         }
         return RC_REFUSED;
     }
-    return keep_path(vm, where, path, writable, err);
+    return record_disk_path(vm, where, path, writable, err);
 }
 
 /* Returns true if the disk names a server, such as localhost, that is a different one on each host (D1). */
@@ -132,14 +132,14 @@ static bool has_local_server(const struct domain_disk *k)
 
 /* Adds a network disk. It must belong to a volume, under a server name that is valid on all hosts. The
  * error offers both remedies: add a volume, or convert the disk. */
-static int add_served(struct domain_vm *vm, const struct admission *in, const struct domain_disk *k,
-                      struct err *err)
+static int add_network_disk(struct domain_vm *vm, const struct admission *in, const struct domain_disk *k,
+                            struct err *err)
 {
     char source[NET_DISK_SIZE], right[NET_DISK_SIZE], url[NET_DISK_SIZE + 8], shown[NET_DISK_SIZE];
     bool local = has_local_server(k);
 
-    if (!local && adapt_served(k->source, in->volume, in->volumes) != NULL) {
-        return keep_path(vm, k->node, k->source, k->writable, err);
+    if (!local && adapt_volume_of_net_disk(k->source, in->volume, in->volumes) != NULL) {
+        return record_disk_path(vm, k->node, k->source, k->writable, err);
     }
     (void)snprintf(shown, sizeof shown, "%s", k->source);
     xml_printable(shown);
@@ -151,7 +151,7 @@ static int add_served(struct domain_vm *vm, const struct admission *in, const st
     if (local) {
         err_hint(err, "use a server name or address that all hosts can reach, both in the domain XML and in "
                       "the volume's source");
-    } else if (!net_disk_source(shown, source) || net_source(source, right) != NULL ||
+    } else if (!net_disk_source(shown, source) || net_source_normalize(source, right) != NULL ||
                !net_disk_url(shown, url)) {
         err_hint(err, "a volume of type network supports these sources: " NET_DISK_HELP);
     } else {
@@ -166,7 +166,7 @@ static int add_served(struct domain_vm *vm, const struct admission *in, const st
 
 /* Checks a <shareable/> disk. Without QEMU's image lock, only an image without metadata or caches stays
  * intact (S8). */
-static int check_lock(const struct domain_disk *k, const char *path, struct err *err)
+static int check_shareable(const struct domain_disk *k, const char *path, struct err *err)
 {
     if (!k->shareable || domain_can_share(k)) {
         return 0;
@@ -221,7 +221,7 @@ static bool is_empty_drive(const struct domain_disk *k)
 
 /* Returns true for a read-only image on the host itself. That is allowed, but restricts the VM to hosts
  * that have the image (needs.h). */
-static bool is_hosts(const struct admission *in, const struct domain_disk *k, const char *path)
+static bool is_read_only_host_file(const struct admission *in, const struct domain_disk *k, const char *path)
 {
     size_t n = strlen(in->volume_dir);
 
@@ -231,8 +231,8 @@ static bool is_hosts(const struct admission *in, const struct domain_disk *k, co
 
 /* Refuses a block device that is on no volume, and offers both remedies. Suggests /dev/disk/by-id, because
  * a name like /dev/sdb is a different disk on each host. */
-static int refuse_block(const struct domain_disk *k, const char *volume_dir, const char *path,
-                        struct err *err)
+static int refuse_block_device(const struct domain_disk *k, const char *volume_dir, const char *path,
+                               struct err *err)
 {
     char shown[ADMIT_PATH_SIZE];
     int folder;
@@ -252,7 +252,7 @@ static int refuse_block(const struct domain_disk *k, const char *volume_dir, con
     return RC_REFUSED;
 }
 
-static int check_kind(const struct domain_disk *k, const char *path, struct err *err)
+static int check_disk_type(const struct domain_disk *k, const char *path, struct err *err)
 {
     if (strcmp(k->type, "volume") == 0) {
         (void)admit_refuse(err, RC_REFUSED, k->node,
@@ -273,22 +273,23 @@ static int check_kind(const struct domain_disk *k, const char *path, struct err 
     return 0;
 }
 
-static void take_disk(struct domain_vm *vm, const struct admission *in, const struct domain_disk *k,
-                      struct errs *all)
+static void admit_disk(struct domain_vm *vm, const struct admission *in, const struct domain_disk *k,
+                       struct errs *all)
 {
     bool served = strcmp(k->type, "network") == 0;
     const char *path = served ? k->source : strcmp(k->type, "block") == 0 ? k->dev : k->file;
     unsigned at = vm->disks;
     char shown[ADMIT_PATH_SIZE];
 
-    if (errs_keep(all, check_kind(k, path, errs_next(all))) != 0 || is_hosts(in, k, path)) {
+    if (errs_keep(all, check_disk_type(k, path, errs_next(all))) != 0 ||
+        is_read_only_host_file(in, k, path)) {
         return;
     }
     if (k->writable && strncmp(path, "/dev/", 5) == 0 && !is_device(in, path)) {
-        (void)errs_keep(all, refuse_block(k, in->volume_dir, path, errs_next(all)));
+        (void)errs_keep(all, refuse_block_device(k, in->volume_dir, path, errs_next(all)));
         return;
     }
-    (void)errs_keep(all, served ? add_served(vm, in, k, errs_next(all))
+    (void)errs_keep(all, served ? add_network_disk(vm, in, k, errs_next(all))
                                 : add_path(vm, in, k->node, "disk", path, k->writable, errs_next(all)));
     if (k->writable && k->shareable && vm->disks > at) {
         vm->disk[at].shared = true;
@@ -297,34 +298,35 @@ static void take_disk(struct domain_vm *vm, const struct admission *in, const st
     if (k->writable) {
         (void)snprintf(shown, sizeof shown, "%s", path);
         xml_printable(shown);
-        if (errs_keep(all, check_lock(k, shown, errs_next(all))) == 0) {
+        if (errs_keep(all, check_shareable(k, shown, errs_next(all))) == 0) {
             (void)errs_keep(all, check_cache(k, vm->host_cache, shown, errs_next(all)));
         }
     }
 }
 
 /* Checks and adds a backing file that the XML names explicitly. */
-static int take_backing(struct domain_vm *vm, const struct admission *in, const struct domain_disk *k,
-                        struct err *err)
+static int admit_backing_file(struct domain_vm *vm, const struct admission *in, const struct domain_disk *k,
+                              struct err *err)
 {
     const char *path = k->file[0] != '\0' ? k->file : k->dev;
 
     if (strcmp(k->type, "network") == 0) {
-        return add_served(vm, in, k, err);
+        return add_network_disk(vm, in, k, err);
     }
     if (path[0] == '\0') {
         return admit_refuse(err, RC_REFUSED, k->node,
                             "the disk's backing image must be a file, a block device or a network disk");
     }
-    return is_hosts(in, k, path) ? 0 : add_path(vm, in, k->node, "backing file", path, false, err);
+    return is_read_only_host_file(in, k, path) ? 0
+                                               : add_path(vm, in, k->node, "backing file", path, false, err);
 }
 
 /* Checks that the UEFI variables file is on a volume. The guest writes to that file, so it must follow the
  * VM. */
-static int take_nvram(struct domain_vm *vm, const struct admission *in, struct err *err)
+static int admit_nvram(struct domain_vm *vm, const struct admission *in, struct err *err)
 {
     const struct domain *d = &vm->domain;
-    const char *path = firmware_variables(d);
+    const char *path = firmware_variables_path(d);
 
     if (!firmware_has_variables(d)) {
         return 0;
@@ -348,7 +350,7 @@ void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *
     unsigned causes = all->n;
     bool empty = false; /* the current disk is an empty drive */
 
-    (void)take_nvram(vm, in, &firmware[0]);
+    (void)admit_nvram(vm, in, &firmware[0]);
     if (tpm != NULL && tpm->source[0] != '\0') {
         (void)add_path(vm, in, tpm->node, "TPM state", tpm->source, true, &firmware[1]);
     }
@@ -359,9 +361,9 @@ void admit_disks(struct domain_vm *vm, const struct admission *in, struct errs *
             empty = is_empty_drive(k);
         }
         if (!empty && k->below == 0) {
-            take_disk(vm, in, k, all);
+            admit_disk(vm, in, k, all);
         } else if (!empty) {
-            (void)errs_keep(all, take_backing(vm, in, k, errs_next(all)));
+            (void)errs_keep(all, admit_backing_file(vm, in, k, errs_next(all)));
         }
     }
     /* The firmware's files follow the first disk to its volume, so fixing a refused disk also fixes them. */
@@ -376,7 +378,7 @@ static int check_volume(const char *path, const struct admission *in, struct err
 {
     char name[NAME_SIZE] = "";
 
-    if (is_device(in, path) || adapt_served(path, in->volume, in->volumes) != NULL) {
+    if (is_device(in, path) || adapt_volume_of_net_disk(path, in->volume, in->volumes) != NULL) {
         return 0;
     }
     (void)volume_of(path, in->volume_dir, name);

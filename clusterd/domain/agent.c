@@ -9,7 +9,7 @@
 
 #define NAME_MAX_LEN 200
 
-static int say(const struct xml_fault *fault, const char *what, struct err *e)
+static int set_xml_error(const struct xml_fault *fault, const char *what, struct err *e)
 {
     if (fault->rc == RC_NO_MEMORY) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
@@ -37,7 +37,7 @@ int domain_load(const char *xml, size_t len, const char *what, struct domain *d,
     }
     tree = xml_tree(xml, len, NULL, &fault);
     if (tree == NULL) {
-        return say(&fault, what, e);
+        return set_xml_error(&fault, what, e);
     }
     rc = domain_read(d, tree, false);
     if (rc == RC_OK && (d->xml = strndup(xml, len)) == NULL) {
@@ -50,7 +50,7 @@ int domain_load(const char *xml, size_t len, const char *what, struct domain *d,
     return RC_OK;
 }
 
-static int check(const struct domain *d, const char *what, struct err *e)
+static int check_domain_basics(const struct domain *d, const char *what, struct err *e)
 {
     size_t nics = 0;
 
@@ -81,7 +81,7 @@ int domain_parse(const char *xml, size_t len, const char *what, struct domain *d
 {
     int rc = domain_load(xml, len, what, d, e);
 
-    if (rc == RC_OK && (rc = check(d, what, e)) != RC_OK) {
+    if (rc == RC_OK && (rc = check_domain_basics(d, what, e)) != RC_OK) {
         domain_fini(d);
     }
     return rc;

@@ -13,7 +13,7 @@
 #define PATH_SIZE 256
 #define NOTE_URI  "https://clusterd.invalid/xml/import/1" /* an XML namespace, never fetched */
 
-static void say(struct buf *said, const char *what, const char *from, const char *to)
+static void report_mapping(struct buf *said, const char *what, const char *from, const char *to)
 {
     char line[3 * PATH_SIZE];
 
@@ -42,8 +42,8 @@ static void set_driver(struct domain *d, const struct domain_disk *k, const char
     }
 }
 
-static void place_disk(struct domain *d, const struct domain_disk *k, const char *name,
-                       const struct domain_arrival *in, struct buf *said)
+static void assign_disk_path(struct domain *d, const struct domain_disk *k, const char *name,
+                             const struct domain_arrival *in, struct buf *said)
 {
     const char *format = strcmp(k->format, "qcow2") == 0 ? "qcow2" : "raw";
     char path[PATH_SIZE];
@@ -53,7 +53,7 @@ static void place_disk(struct domain *d, const struct domain_disk *k, const char
         (int)sizeof path) {
         return; /* the old path stays and is refused later */
     }
-    say(said, "the VM's disk", k->source, path);
+    report_mapping(said, "the VM's disk", k->source, path);
     source = xmlNewDocNode(d->tree, NULL, X("source"), NULL);
     if (source == NULL) {
         return;
@@ -70,7 +70,7 @@ static void place_disk(struct domain *d, const struct domain_disk *k, const char
 
 /* Finds our element in the definition's <metadata>. It tells the agent which images it must neither create
  * nor delete. */
-static xmlNode *find_note(const struct domain *d)
+static xmlNode *find_import_metadata(const struct domain *d)
 {
     xmlNode *n = xml_child(xmlDocGetRootElement(d->tree), "metadata", true);
 
@@ -82,10 +82,10 @@ static xmlNode *find_note(const struct domain *d)
     return NULL;
 }
 
-static bool note_shared(struct domain *d, const char *target)
+static bool record_shared_disk(struct domain *d, const char *target)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *metadata = xml_child(root, "metadata", true),
-            *note = find_note(d);
+            *note = find_import_metadata(d);
 
     if (note == NULL) {
         metadata = metadata != NULL ? metadata : xmlNewChild(root, NULL, X("metadata"), NULL);
@@ -100,7 +100,7 @@ static bool note_shared(struct domain *d, const char *target)
 
 bool adapt_is_shared(const struct domain *d, const char *target)
 {
-    const xmlNode *note = find_note(d);
+    const xmlNode *note = find_import_metadata(d);
 
     for (const xmlNode *n = note != NULL ? note->children : NULL; n != NULL; n = n->next) {
         AUTO_XML_TEXT xmlChar *disk = xmlNodeGetContent(n);
@@ -114,8 +114,8 @@ bool adapt_is_shared(const struct domain *d, const char *target)
 
 /* Points a disk at its shared files on a cluster volume. Returns false if the disk or one of its backing
  * files is not shared, so that the disk must be copied. */
-static bool keep_disk(struct domain *d, const struct domain_disk *top, const struct domain_arrival *in,
-                      struct buf *said)
+static bool use_shared_disk(struct domain *d, const struct domain_disk *top, const struct domain_arrival *in,
+                            struct buf *said)
 {
     const struct domain_disk *end = top + 1;
 
@@ -127,21 +127,21 @@ static bool keep_disk(struct domain *d, const struct domain_disk *top, const str
             return false;
         }
     }
-    if (!note_shared(d, top->target)) {
+    if (!record_shared_disk(d, top->target)) {
         return false;
     }
     for (const struct domain_disk *k = top; k < end; k++) {
         (void)xmlSetProp(k->source_node, X("file"), X(in->shared(in->context, k)));
     }
     set_driver(d, top, top->format[0] != '\0' ? top->format : "raw", in->host_cache);
-    adapt_say(said,
-              "the VM's disk '%.250s' is not copied, because it is the same file as '%.250s' in this cluster",
-              top->source, in->shared(in->context, top));
+    adapt_report_change(
+        said, "the VM's disk '%.250s' is not copied, because it is the same file as '%.250s' in this cluster",
+        top->source, in->shared(in->context, top));
     return true;
 }
 
 /* Returns the cluster network that the operator has mapped this network to, or NULL if the name stays. */
-static const char *mapped(const struct domain_arrival *in, const char *name)
+static const char *mapped_network(const struct domain_arrival *in, const char *name)
 {
     for (unsigned i = 0; i < in->networks; i++) {
         if (strcmp(in->network[i].from, name) == 0) {
@@ -151,34 +151,35 @@ static const char *mapped(const struct domain_arrival *in, const char *name)
     return NULL;
 }
 
-static void place_card(const struct domain_device *card, const struct domain_arrival *in, struct buf *said)
+static void map_interface_network(const struct domain_device *card, const struct domain_arrival *in,
+                                  struct buf *said)
 {
-    const char *to = mapped(in, card->source);
+    const char *to = mapped_network(in, card->source);
     xmlNode *source = xml_child(card->node, "source", true);
 
     if (to != NULL && source != NULL) {
-        say(said, "the VM's network", card->source, to);
+        report_mapping(said, "the VM's network", card->source, to);
         (void)xmlSetProp(source, X(strcmp(card->type, "bridge") == 0 ? "bridge" : "network"), X(to));
     }
 }
 
 void adapt_arrival(struct domain *d, const char *name, const struct domain_arrival *in, struct buf *said)
 {
-    xmlNode *earlier = find_note(d);
+    xmlNode *earlier = find_import_metadata(d);
 
     if (earlier != NULL) {
-        xml_drop(earlier);
+        xml_remove_element(earlier);
     }
     for (size_t i = d->n_disks; i-- > 0;) { /* backwards, because a disk's backing entries may be freed */
         const struct domain_disk *k = &d->disks[i];
 
-        if (k->below == 0 && k->writable && k->source_node != NULL && !keep_disk(d, k, in, said)) {
-            place_disk(d, k, name, in, said);
+        if (k->below == 0 && k->writable && k->source_node != NULL && !use_shared_disk(d, k, in, said)) {
+            assign_disk_path(d, k, name, in, said);
         }
     }
     for (size_t i = 0; i < d->n_devices; i++) {
         if (strcmp(d->devices[i].kind, "interface") == 0) {
-            place_card(&d->devices[i], in, said);
+            map_interface_network(&d->devices[i], in, said);
         }
     }
 }

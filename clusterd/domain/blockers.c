@@ -35,7 +35,7 @@ static const struct {
     {"/domain/devices/disk/transient", "it has a transient disk (remove <transient/>)"},
 };
 
-static bool matches(const struct domain *d, const char *path)
+static bool domain_matches_xpath(const struct domain *d, const char *path)
 {
     CLEANUP(cleanup_xpath_context) xmlXPathContext *context = xmlXPathNewContext(d->tree);
     CLEANUP(cleanup_xpath_object)
@@ -47,7 +47,7 @@ static bool matches(const struct domain *d, const char *path)
 const char *domain_blocker(const struct domain *d)
 {
     for (size_t i = 0; i < sizeof blockers / sizeof *blockers; i++) {
-        if (matches(d, blockers[i].path)) {
+        if (domain_matches_xpath(d, blockers[i].path)) {
             return blockers[i].text;
         }
     }
@@ -56,18 +56,18 @@ const char *domain_blocker(const struct domain *d)
 
 bool domain_may_have_qemu_blocker(const struct domain *d)
 {
-    return matches(d,
-                   "/domain/*[local-name()='commandline']/*/@value[contains(" DEVICE_OPTIONS ", "
-                   "concat(' -', translate(., '-', ''), ' '))] | "
-                   "/domain/*[local-name()='override'] | "
-                   "/domain/devices/*[@type='vhostuser' or @type='vhostvdpa' or driver/@name='vhostuser'] | "
-                   "/domain/devices/crypto | "
-                   "/domain/devices/disk[@type='dir' or target/@bus='nvme'] | "
-                   "/domain/devices/hostdev[@type='scsi_host'] | "
-                   "/domain/devices/input[@type='passthrough'] | "
-                   "/domain/devices/interface[model/@type='usb-net'] | "
-                   "/domain/devices/iommu[@model='amd'] | "
-                   "/domain/devices/serial[target/@type='usb-serial'] | "
-                   "/domain/devices/sound[@model='usb' or @model='virtio'] | "
-                   "/domain/devices/video[model/acceleration/@accel3d='yes']");
+    return domain_matches_xpath(
+        d, "/domain/*[local-name()='commandline']/*/@value[contains(" DEVICE_OPTIONS ", "
+           "concat(' -', translate(., '-', ''), ' '))] | "
+           "/domain/*[local-name()='override'] | "
+           "/domain/devices/*[@type='vhostuser' or @type='vhostvdpa' or driver/@name='vhostuser'] | "
+           "/domain/devices/crypto | "
+           "/domain/devices/disk[@type='dir' or target/@bus='nvme'] | "
+           "/domain/devices/hostdev[@type='scsi_host'] | "
+           "/domain/devices/input[@type='passthrough'] | "
+           "/domain/devices/interface[model/@type='usb-net'] | "
+           "/domain/devices/iommu[@model='amd'] | "
+           "/domain/devices/serial[target/@type='usb-serial'] | "
+           "/domain/devices/sound[@model='usb' or @model='virtio'] | "
+           "/domain/devices/video[model/acceleration/@accel3d='yes']");
 }

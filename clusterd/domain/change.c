@@ -24,7 +24,7 @@ static bool is_named(const xmlNode *n, const char *name)
 }
 
 /* Returns n if it is an element, or else its next sibling element, or NULL. */
-static xmlNode *element(xmlNode *n)
+static xmlNode *skip_to_element(xmlNode *n)
 {
     while (n != NULL && n->type != XML_ELEMENT_NODE) {
         n = n->next;
@@ -69,7 +69,7 @@ static bool has_attributes(const xmlNode *a, const xmlNode *b)
 
 /* Returns true for <address> and <alias>, which libvirt fills in. A definition that omits them still means
  * the same device. */
-static bool is_filled_in(const xmlNode *n)
+static bool is_filled_in_by_libvirt(const xmlNode *n)
 {
     return is_named(n, "address") || is_named(n, "alias");
 }
@@ -78,13 +78,15 @@ static bool is_filled_in(const xmlNode *n)
  * side has. Returns false when both sides are exhausted. */
 static bool next_pair(xmlNode **a, xmlNode **b)
 {
-    *a = element(*a);
-    *b = element(*b);
-    while (*a != NULL && is_filled_in(*a) && (*b == NULL || !xmlStrEqual((*a)->name, (*b)->name))) {
-        *a = element((*a)->next);
+    *a = skip_to_element(*a);
+    *b = skip_to_element(*b);
+    while (*a != NULL && is_filled_in_by_libvirt(*a) &&
+           (*b == NULL || !xmlStrEqual((*a)->name, (*b)->name))) {
+        *a = skip_to_element((*a)->next);
     }
-    while (*b != NULL && is_filled_in(*b) && (*a == NULL || !xmlStrEqual((*a)->name, (*b)->name))) {
-        *b = element((*b)->next);
+    while (*b != NULL && is_filled_in_by_libvirt(*b) &&
+           (*a == NULL || !xmlStrEqual((*a)->name, (*b)->name))) {
+        *b = skip_to_element((*b)->next);
     }
     return *a != NULL || *b != NULL;
 }
@@ -94,7 +96,7 @@ static bool next_pair(xmlNode **a, xmlNode **b)
 static bool same_element(const xmlNode *a, const xmlNode *b, unsigned depth)
 {
     xmlNode *x = a->children, *y = b->children;
-    bool leaf = element(x) == NULL && element(y) == NULL;
+    bool leaf = skip_to_element(x) == NULL && skip_to_element(y) == NULL;
 
     if (!xmlStrEqual(a->name, b->name) || !has_attributes(a, b) || !has_attributes(b, a) ||
         depth >= DEPTH_MAX) {
@@ -113,7 +115,8 @@ static bool same_element(const xmlNode *a, const xmlNode *b, unsigned depth)
 
 /* ---- matching the elements of two definitions ---- */
 
-static void take(const xmlNode *n, const char *child, const char *attribute, char key[KEY_SIZE])
+static void get_child_attribute(const xmlNode *n, const char *child, const char *attribute,
+                                char key[KEY_SIZE])
 {
     xmlNode *from = xml_child(n, child, true);
     xmlChar *text = from ? xmlGetNoNsProp(from, X(attribute)) : NULL;
@@ -129,14 +132,14 @@ static void key_of(const xmlNode *n, char key[KEY_SIZE])
 {
     key[0] = '\0';
     if (is_named(n, "disk") || is_named(n, "filesystem")) {
-        take(n, "target", is_named(n, "disk") ? "dev" : "dir", key);
+        get_child_attribute(n, "target", is_named(n, "disk") ? "dev" : "dir", key);
     } else if (is_named(n, "interface")) {
-        take(n, "mac", "address", key);
+        get_child_attribute(n, "mac", "address", key);
     }
 }
 
 /* Returns the number of earlier siblings with the same element name and key. */
-static unsigned place_of(const xmlNode *n, const char *key)
+static unsigned index_among_same_key(const xmlNode *n, const char *key)
 {
     char other[KEY_SIZE];
     unsigned place = 0;
@@ -151,14 +154,15 @@ static unsigned place_of(const xmlNode *n, const char *key)
 }
 
 /* Returns the child of `parent` that corresponds to n, or NULL. */
-static xmlNode *twin(const xmlNode *n, const xmlNode *parent)
+static xmlNode *find_matching_element(const xmlNode *n, const xmlNode *parent)
 {
     char key[KEY_SIZE], other[KEY_SIZE];
     unsigned place;
 
     key_of(n, key);
-    place = place_of(n, key);
-    for (xmlNode *p = parent ? element(parent->children) : NULL; p != NULL; p = element(p->next)) {
+    place = index_among_same_key(n, key);
+    for (xmlNode *p = parent ? skip_to_element(parent->children) : NULL; p != NULL;
+         p = skip_to_element(p->next)) {
         if (xmlStrEqual(p->name, n->name)) {
             key_of(p, other);
             if (strcasecmp(key, other) == 0 && place-- == 0) {
@@ -171,10 +175,10 @@ static xmlNode *twin(const xmlNode *n, const xmlNode *parent)
 
 /* ---- changes ---- */
 
-static void add(struct domain_changes *all, enum change_part part, xmlNode *was, xmlNode *is, const char *fmt,
-                ...) __attribute__((format(printf, 5, 6)));
-static void add(struct domain_changes *all, enum change_part part, xmlNode *was, xmlNode *is, const char *fmt,
-                ...)
+static void add_change(struct domain_changes *all, enum change_part part, xmlNode *was, xmlNode *is,
+                       const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+static void add_change(struct domain_changes *all, enum change_part part, xmlNode *was, xmlNode *is,
+                       const char *fmt, ...)
 {
     struct domain_change *c = &all->v[all->n];
     va_list ap;
@@ -195,20 +199,20 @@ static void compare_size(const struct domain_size *was, const struct domain_size
                          struct domain_changes *all)
 {
     if (was->memory_mib != is->memory_mib) {
-        add(all, CHANGE_MEMORY_MAX, NULL, NULL, "%smemory %" PRIu64 " -> %" PRIu64 " MiB",
-            is->current_mib <= was->memory_mib ? "maximum " : "", was->memory_mib, is->memory_mib);
+        add_change(all, CHANGE_MEMORY_MAX, NULL, NULL, "%smemory %" PRIu64 " -> %" PRIu64 " MiB",
+                   is->current_mib <= was->memory_mib ? "maximum " : "", was->memory_mib, is->memory_mib);
     }
     /* A size above the old maximum is reported as part of the maximum's change. */
     if (was->current_mib != is->current_mib && is->current_mib <= was->memory_mib) {
-        add(all, CHANGE_MEMORY, NULL, NULL, "memory %" PRIu64 " -> %" PRIu64 " MiB", was->current_mib,
-            is->current_mib);
+        add_change(all, CHANGE_MEMORY, NULL, NULL, "memory %" PRIu64 " -> %" PRIu64 " MiB", was->current_mib,
+                   is->current_mib);
     }
     if (was->cpus != is->cpus) {
-        add(all, CHANGE_CPUS_MAX, NULL, NULL, "%scpus %u -> %u",
-            is->current_cpus <= was->cpus ? "maximum " : "", was->cpus, is->cpus);
+        add_change(all, CHANGE_CPUS_MAX, NULL, NULL, "%scpus %u -> %u",
+                   is->current_cpus <= was->cpus ? "maximum " : "", was->cpus, is->cpus);
     }
     if (was->current_cpus != is->current_cpus && is->current_cpus <= was->cpus) {
-        add(all, CHANGE_CPUS, NULL, NULL, "cpus %u -> %u", was->current_cpus, is->current_cpus);
+        add_change(all, CHANGE_CPUS, NULL, NULL, "cpus %u -> %u", was->current_cpus, is->current_cpus);
     }
 }
 
@@ -223,7 +227,7 @@ static bool is_drive(const xmlNode *disk)
 }
 
 /* Records that an element was added, removed or changed. At most one of `was` and `is` is NULL. */
-static void say(struct domain_changes *all, xmlNode *was, xmlNode *is)
+static void add_element_change(struct domain_changes *all, xmlNode *was, xmlNode *is)
 {
     const xmlNode *n = is ? is : was;
     const char *what = was == NULL ? "added" : is == NULL ? "removed" : "changed";
@@ -233,27 +237,28 @@ static void say(struct domain_changes *all, xmlNode *was, xmlNode *is)
     if (is_named(n, "os") && was != NULL && is != NULL) {
         char from[OFFER_SIZE], to[OFFER_SIZE];
 
-        machine_of(was->doc, from);
-        machine_of(is->doc, to);
+        machine_type_of(was->doc, from);
+        machine_type_of(is->doc, to);
         if (strcmp(from, to) != 0) {
-            add(all, CHANGE_REST, was, is, "<os> changed, machine type %.64s -> %.64s", from, to);
+            add_change(all, CHANGE_REST, was, is, "<os> changed, machine type %.64s -> %.64s", from, to);
             return;
         }
     }
     if (is_named(n, "disk") && was != NULL && is != NULL && is_drive(was) && is_drive(is)) {
-        add(all, CHANGE_MEDIUM, was, is, "medium in %s changed", key);
+        add_change(all, CHANGE_MEDIUM, was, is, "medium in %s changed", key);
     } else if (is_named(n, "disk")) {
-        add(all, CHANGE_DISK, was, is, "disk %s %s", key, what);
+        add_change(all, CHANGE_DISK, was, is, "disk %s %s", key, what);
     } else if (is_named(n, "interface")) {
-        add(all, CHANGE_CARD, was, is, "network card %s %s", key, what);
+        add_change(all, CHANGE_CARD, was, is, "network card %s %s", key, what);
     } else {
-        add(all, CHANGE_REST, was, is, "<%.40s>%s%s %s", (const char *)n->name, *key ? " " : "", key, what);
+        add_change(all, CHANGE_REST, was, is, "<%.40s>%s%s %s", (const char *)n->name, *key ? " " : "", key,
+                   what);
     }
 }
 
-/* Returns true for children of the root that compare() skips: sizes and devices are compared separately,
- * and the name and UUID never change. */
-static bool is_apart(const xmlNode *n, bool resized)
+/* Returns true for children of the root that compare_children() skips: sizes and devices are compared
+ * separately, and the name and UUID never change. */
+static bool is_compared_separately(const xmlNode *n, bool resized)
 {
     static const char *const names[] = {"name",      "uuid", "memory", "currentMemory",
                                         "maxMemory", "vcpu", "vcpus",  "devices"};
@@ -267,18 +272,18 @@ static bool is_apart(const xmlNode *n, bool resized)
 }
 
 /* Compares the children of two root elements, or of two <devices> elements. */
-static void compare(xmlNode *was, xmlNode *is, bool root, bool resized, struct domain_changes *all)
+static void compare_children(xmlNode *was, xmlNode *is, bool root, bool resized, struct domain_changes *all)
 {
-    for (xmlNode *n = was ? element(was->children) : NULL; n != NULL; n = element(n->next)) {
-        xmlNode *now = twin(n, is);
+    for (xmlNode *n = was ? skip_to_element(was->children) : NULL; n != NULL; n = skip_to_element(n->next)) {
+        xmlNode *now = find_matching_element(n, is);
 
-        if (!(root && is_apart(n, resized)) && (now == NULL || !same_element(n, now, 0))) {
-            say(all, n, now);
+        if (!(root && is_compared_separately(n, resized)) && (now == NULL || !same_element(n, now, 0))) {
+            add_element_change(all, n, now);
         }
     }
-    for (xmlNode *n = is ? element(is->children) : NULL; n != NULL; n = element(n->next)) {
-        if (!(root && is_apart(n, resized)) && twin(n, was) == NULL) {
-            say(all, NULL, n);
+    for (xmlNode *n = is ? skip_to_element(is->children) : NULL; n != NULL; n = skip_to_element(n->next)) {
+        if (!(root && is_compared_separately(n, resized)) && find_matching_element(n, was) == NULL) {
+            add_element_change(all, NULL, n);
         }
     }
 }
@@ -290,14 +295,15 @@ void domain_compare(const struct domain *was, const struct domain *is, struct do
 
     all->n = all->more = 0;
     compare_size(&x, &y, all);
-    compare(xml_child(a, "devices", true), xml_child(b, "devices", true), false, false, all);
+    compare_children(xml_child(a, "devices", true), xml_child(b, "devices", true), false, false, all);
     /* After a resize, ignore <cpu>, because its topology and NUMA cells change with the sizes. */
-    compare(a, b, true, x.cpus != y.cpus || x.memory_mib != y.memory_mib, all);
+    compare_children(a, b, true, x.cpus != y.cpus || x.memory_mib != y.memory_mib, all);
 }
 
 bool domain_has_device(const struct domain *d, const xmlNode *device, bool source)
 {
-    const xmlNode *n = twin(device, xml_child(xmlDocGetRootElement(d->tree), "devices", true));
+    const xmlNode *n =
+        find_matching_element(device, xml_child(xmlDocGetRootElement(d->tree), "devices", true));
     const xmlNode *a = xml_child(device, "source", true), *b = xml_child(n, "source", true);
 
     /* libvirt adds attributes, such as an index, to a running VM's <source>, so compare in one direction

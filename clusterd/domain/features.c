@@ -154,7 +154,7 @@ struct request {
     char value[OFFER_SIZE]; /* the node's text; a check may replace it with a better one for the message */
 };
 
-static bool runs_guest(const struct request *r, const char *type)
+static bool host_runs_guest_type(const struct request *r, const char *type)
 {
     const char *at = r->offers;
     char arch[OFFER_SIZE] = "", guest[OFFER_SIZE + 8];
@@ -166,13 +166,13 @@ static bool runs_guest(const struct request *r, const char *type)
 
 static bool lacks_arch(struct request *r)
 {
-    return has_packaged_emulator(r->d) && offers_have(r->offers, "guest", NULL) && !runs_guest(r, "qemu") &&
-           !runs_guest(r, "kvm");
+    return has_packaged_emulator(r->d) && offers_have(r->offers, "guest", NULL) &&
+           !host_runs_guest_type(r, "qemu") && !host_runs_guest_type(r, "kvm");
 }
 
 static bool lacks_kvm(struct request *r)
 {
-    return runs_guest(r, "qemu") && !runs_guest(r, "kvm");
+    return host_runs_guest_type(r, "qemu") && !host_runs_guest_type(r, "kvm");
 }
 
 static bool lacks_emulator(struct request *r)
@@ -203,9 +203,9 @@ static uint64_t page_kib(const xmlNode *page)
 {
     AUTO_XML_TEXT xmlChar *size = xmlGetNoNsProp(page, X("size"));
     AUTO_XML_TEXT xmlChar *unit = xmlGetNoNsProp(page, X("unit"));
-    uint64_t scale = size_unit(unit != NULL ? (const char *)unit : ""), n;
+    uint64_t scale = size_unit_scale(unit != NULL ? (const char *)unit : ""), n;
 
-    return size != NULL && scale != 0 && size_number((const char *)size, UINT64_MAX / scale, &n)
+    return size != NULL && scale != 0 && size_parse_number((const char *)size, UINT64_MAX / scale, &n)
                ? n * scale / 1024
                : 0;
 }
@@ -253,8 +253,8 @@ static bool read_numbers(const struct request *r, const char *key, uint64_t *wan
     const char *at = r->offers;
     char text[OFFER_SIZE];
 
-    return offers_next(&at, key, text) && size_number(text, UINT64_MAX, offered) &&
-           size_number(r->value, UINT64_MAX, wanted);
+    return offers_next(&at, key, text) && size_parse_number(text, UINT64_MAX, offered) &&
+           size_parse_number(r->value, UINT64_MAX, wanted);
 }
 
 static bool lacks_phys_bits(struct request *r)
@@ -310,7 +310,8 @@ static const struct row {
                      NULL},
 };
 
-static void describe(const struct row *row, const struct request *r, struct missing_feature *out)
+static void describe_missing_feature(const struct row *row, const struct request *r,
+                                     struct missing_feature *out)
 {
     bool has_versions = row != &rows[FEATURE_MACHINE] || machine_alias(r->value) != NULL;
     const char *setting = has_versions ? row->setting : NULL;
@@ -340,7 +341,7 @@ bool feature_is_missing(const struct domain *d, enum feature f, const char *offe
 
         if (text != NULL && snprintf(r.value, sizeof r.value, "%s", (const char *)text) < OFFER_SIZE &&
             rows[f].lacks(&r)) {
-            describe(&rows[f], &r, out);
+            describe_missing_feature(&rows[f], &r, out);
             return true;
         }
     }

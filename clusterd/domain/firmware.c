@@ -24,7 +24,7 @@ bool firmware_has_variables(const struct domain *d)
             strcmp(d->stateless, "yes") != 0);
 }
 
-const char *firmware_variables(const struct domain *d)
+const char *firmware_variables_path(const struct domain *d)
 {
     return d->nvram.source_node != NULL ? d->nvram.file : d->nvram_text;
 }
@@ -53,7 +53,7 @@ bool firmware_is_tpm2(const struct domain_device *tpm)
     return is;
 }
 
-bool firmware_folder(const char *path, char out[FIRMWARE_PATH_SIZE])
+bool firmware_dir_from_path(const char *path, char out[FIRMWARE_PATH_SIZE])
 {
     const char *at = strstr(path, FIRMWARE_FOLDER), *end;
 
@@ -66,7 +66,7 @@ bool firmware_folder(const char *path, char out[FIRMWARE_PATH_SIZE])
 
 /* ---- our element in the domain's <metadata>, which libvirt stores but ignores ---- */
 
-static xmlNode *find_note(const xmlNode *root)
+static xmlNode *find_firmware_metadata(const xmlNode *root)
 {
     xmlNode *n = xml_child(root, "metadata", true);
 
@@ -78,10 +78,10 @@ static xmlNode *find_note(const xmlNode *root)
     return NULL;
 }
 
-static xmlNode *make_note(xmlDoc *tree)
+static xmlNode *make_firmware_metadata(xmlDoc *tree)
 {
     xmlNode *root = xmlDocGetRootElement(tree), *metadata = xml_child(root, "metadata", true);
-    xmlNode *n = find_note(root);
+    xmlNode *n = find_firmware_metadata(root);
 
     if (n != NULL) {
         return n;
@@ -105,38 +105,38 @@ static void remove_node(xmlNode *n)
     }
 }
 
-static void drop_note(xmlNode *root)
+static void drop_firmware_metadata(xmlNode *root)
 {
     xmlNode *metadata = xml_child(root, "metadata", true);
 
-    remove_node(find_note(root));
+    remove_node(find_firmware_metadata(root));
     if (metadata != NULL && xmlChildElementCount(metadata) == 0) {
         remove_node(metadata);
     }
 }
 
 /* Builds libvirt's default path of the UEFI variables for a VM with this name. */
-static void usual_variables(const char *name, char out[FIRMWARE_PATH_SIZE])
+static void default_nvram_path(const char *name, char out[FIRMWARE_PATH_SIZE])
 {
     (void)snprintf(out, FIRMWARE_PATH_SIZE, NVRAM_DIR "%.180s_VARS.fd", name);
 }
 
-void firmware_variables_before(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
+void firmware_original_nvram_path(const struct domain *d, char out[FIRMWARE_PATH_SIZE])
 {
-    const xmlNode *note = find_note(xmlDocGetRootElement(d->tree));
+    const xmlNode *note = find_firmware_metadata(xmlDocGetRootElement(d->tree));
     xmlChar *path = note != NULL ? xmlGetNoNsProp(note, X("variables")) : NULL;
 
     if (path != NULL) {
         (void)snprintf(out, FIRMWARE_PATH_SIZE, "%s", (const char *)path);
     } else {
-        usual_variables(d->name, out);
+        default_nvram_path(d->name, out);
     }
     xmlFree(path);
 }
 
-bool firmware_state(const struct domain *running, char out[FIRMWARE_PATH_SIZE])
+bool firmware_tpm_state_path(const struct domain *running, char out[FIRMWARE_PATH_SIZE])
 {
-    const xmlNode *note = find_note(xmlDocGetRootElement(running->tree));
+    const xmlNode *note = find_firmware_metadata(xmlDocGetRootElement(running->tree));
     const xmlNode *source = xml_child(xml_child(note, "backend", false), "source", false);
     const struct domain_device *tpm = firmware_tpm(running);
     xmlChar *path = source != NULL ? xmlGetNoNsProp(source, X("path")) : NULL;
@@ -156,21 +156,22 @@ bool firmware_state(const struct domain *running, char out[FIRMWARE_PATH_SIZE])
 
 /* ---- assigning paths on the volume ---- */
 
-static bool is_below(const char *path, const char *folder)
+static bool is_inside_dir(const char *path, const char *folder)
 {
     size_t len = strlen(folder);
 
     return strncmp(path, folder, len) == 0 && path[len] == '/';
 }
 
-bool firmware_folder_on(const char *volume, const char *name, const char *uuid, char out[FIRMWARE_PATH_SIZE])
+bool firmware_dir_on_volume(const char *volume, const char *name, const char *uuid,
+                            char out[FIRMWARE_PATH_SIZE])
 {
     return snprintf(out, FIRMWARE_PATH_SIZE, "%s" FIRMWARE_FOLDER "%s-%s", volume, name,
                     uuid[0] != '\0' ? uuid : "00000000-0000-0000-0000-000000000000") <
            FIRMWARE_PATH_SIZE - (int)sizeof FIRMWARE_VARIABLES;
 }
 
-bool firmware_new_folder(const struct domain *d, const char *name, const char *uuid, const char *volume_dir,
+bool firmware_choose_dir(const struct domain *d, const char *name, const char *uuid, const char *volume_dir,
                          char out[FIRMWARE_PATH_SIZE])
 {
     const struct domain_device *tpm = firmware_tpm(d);
@@ -179,20 +180,21 @@ bool firmware_new_folder(const struct domain *d, const char *name, const char *u
     for (size_t i = 0; i < d->n_disks; i++) {
         const struct domain_disk *k = &d->disks[i];
         const char *end =
-            is_below(k->source, volume_dir) ? strchr(k->source + strlen(volume_dir) + 1, '/') : NULL;
+            is_inside_dir(k->source, volume_dir) ? strchr(k->source + strlen(volume_dir) + 1, '/') : NULL;
 
         if (k->below == 0 && k->writable && end != NULL) {
             return snprintf(volume, sizeof volume, "%.*s", (int)(end - k->source), k->source) <
                        (int)sizeof volume &&
-                   firmware_folder_on(volume, name, uuid, out);
+                   firmware_dir_on_volume(volume, name, uuid, out);
         }
     }
-    return firmware_folder(firmware_variables(d), out) || (tpm != NULL && firmware_folder(tpm->source, out));
+    return firmware_dir_from_path(firmware_variables_path(d), out) ||
+           (tpm != NULL && firmware_dir_from_path(tpm->source, out));
 }
 
 /* Reports the new location. The message names only the parent directory, in which the VM's own directory
  * is easy to find. */
-static void say(struct buf *said, const char *what, const char *folder)
+static void report_new_location(struct buf *said, const char *what, const char *folder)
 {
     char line[2 * FIRMWARE_PATH_SIZE];
     int len = (int)(strrchr(folder, '/') - folder);
@@ -206,20 +208,20 @@ static void say(struct buf *said, const char *what, const char *folder)
     buf_raw(said, "\n", 1);
 }
 
-static void place_variables(struct domain *d, const char *name, const char *folder, struct buf *said)
+static void assign_nvram_path(struct domain *d, const char *name, const char *folder, struct buf *said)
 {
     char path[FIRMWARE_PATH_SIZE + sizeof FIRMWARE_VARIABLES], usual[FIRMWARE_PATH_SIZE],
         before[FIRMWARE_PATH_SIZE];
     xmlNode *n = d->nvram.node;
 
     (void)snprintf(path, sizeof path, "%s" FIRMWARE_VARIABLES, folder);
-    usual_variables(name, usual);
-    usual_variables(d->name, before);
-    if (firmware_variables(d)[0] != '\0') {
-        (void)snprintf(before, sizeof before, "%s", firmware_variables(d));
+    default_nvram_path(name, usual);
+    default_nvram_path(d->name, before);
+    if (firmware_variables_path(d)[0] != '\0') {
+        (void)snprintf(before, sizeof before, "%s", firmware_variables_path(d));
     }
     if (strcmp(before, usual) != 0) {
-        (void)xmlSetProp(make_note(d->tree), X("variables"), X(before));
+        (void)xmlSetProp(make_firmware_metadata(d->tree), X("variables"), X(before));
     }
     if (d->nvram.source_node != NULL) {
         (void)xmlSetProp(d->nvram.source_node, X("file"), X(path));
@@ -228,10 +230,10 @@ static void place_variables(struct domain *d, const char *name, const char *fold
         xmlNodeSetContent(n, NULL);
         xmlNodeAddContent(n, X(path));
     }
-    say(said, "the UEFI variables are", folder);
+    report_new_location(said, "the UEFI variables are", folder);
 }
 
-static void place_tpm(const struct domain_device *tpm, const char *folder, struct buf *said)
+static void assign_tpm_path(const struct domain_device *tpm, const char *folder, struct buf *said)
 {
     xmlNode *backend = xml_child(tpm->node, "backend", true), *source = xml_child(backend, "source", true);
     char path[FIRMWARE_PATH_SIZE + sizeof FIRMWARE_TPM];
@@ -242,39 +244,41 @@ static void place_tpm(const struct domain_device *tpm, const char *folder, struc
     }
     (void)xmlSetProp(source, X("type"), X("dir"));
     (void)xmlSetProp(source, X("path"), X(path));
-    say(said, "the TPM state is", folder);
+    report_new_location(said, "the TPM state is", folder);
 }
 
-void firmware_place(struct domain *d, const char *name, const char *uuid, const char *volume_dir, bool all,
-                    struct buf *said)
+void firmware_assign_paths(struct domain *d, const char *name, const char *uuid, const char *volume_dir,
+                           bool all, struct buf *said)
 {
     char folder[FIRMWARE_PATH_SIZE];
 
-    if (firmware_new_folder(d, name, uuid, volume_dir, folder)) {
-        firmware_place_in(d, name, folder, volume_dir, all, said);
+    if (firmware_choose_dir(d, name, uuid, volume_dir, folder)) {
+        firmware_assign_paths_in(d, name, folder, volume_dir, all, said);
     }
 }
 
-void firmware_place_in(struct domain *d, const char *name, const char *folder, const char *volume_dir,
-                       bool all, struct buf *said)
+void firmware_assign_paths_in(struct domain *d, const char *name, const char *folder, const char *volume_dir,
+                              bool all, struct buf *said)
 {
     const struct domain_device *tpm = firmware_tpm(d);
 
-    if (d->os != NULL && firmware_has_variables(d) && !is_below(firmware_variables(d), volume_dir) &&
+    if (d->os != NULL && firmware_has_variables(d) &&
+        !is_inside_dir(firmware_variables_path(d), volume_dir) &&
         (d->nvram.type[0] == '\0' || strcmp(d->nvram.type, "file") == 0)) {
-        place_variables(d, name, folder, said);
+        assign_nvram_path(d, name, folder, said);
     }
-    if (tpm != NULL && !is_below(tpm->source, volume_dir) && (all || tpm->source[0] != '\0')) {
-        place_tpm(tpm, folder, said);
+    if (tpm != NULL && !is_inside_dir(tpm->source, volume_dir) && (all || tpm->source[0] != '\0')) {
+        assign_tpm_path(tpm, folder, said);
     }
 }
 
 /* ---- the external TPM that libvirt sees ---- */
 
-int firmware_connect(struct domain *d, const char *socket)
+int firmware_use_external_tpm(struct domain *d, const char *socket)
 {
     const struct domain_device *tpm = firmware_tpm(d);
-    xmlNode *old = xml_child(tpm->node, "backend", true), *note = make_note(d->tree), *backend, *source;
+    xmlNode *old = xml_child(tpm->node, "backend", true), *note = make_firmware_metadata(d->tree), *backend,
+            *source;
 
     backend = xmlNewDocNode(d->tree, NULL, X("backend"), NULL);
     source = backend != NULL ? xmlNewChild(backend, NULL, X("source"), NULL) : NULL;
@@ -287,13 +291,13 @@ int firmware_connect(struct domain *d, const char *socket)
     (void)xmlSetProp(source, X("mode"), X("connect"));
     (void)xmlSetProp(source, X("path"), X(socket));
     (void)xmlReplaceNode(old, backend);
-    (void)xmlAddChild(note, old); /* saved for firmware_disconnect() */
+    (void)xmlAddChild(note, old); /* saved for firmware_undo_external_tpm() */
     return domain_renew(d);
 }
 
-bool firmware_disconnect(struct domain *d)
+bool firmware_undo_external_tpm(struct domain *d)
 {
-    xmlNode *root = xmlDocGetRootElement(d->tree), *note = find_note(root);
+    xmlNode *root = xmlDocGetRootElement(d->tree), *note = find_firmware_metadata(root);
     xmlNode *kept = note != NULL ? xml_child(note, "backend", false) : NULL;
 
     for (size_t i = 0; i < d->n_devices && kept != NULL; i++) {
@@ -304,7 +308,7 @@ bool firmware_disconnect(struct domain *d)
             (void)xmlReplaceNode(backend, kept);
             xmlFreeNode(backend);
             if (xmlHasProp(note, X("variables")) == NULL) {
-                drop_note(root);
+                drop_firmware_metadata(root);
             }
             return true;
         }
@@ -316,11 +320,11 @@ bool firmware_disconnect(struct domain *d)
 
 static bool move_path(const char *path, const char *from, const char *to, char out[FIRMWARE_PATH_SIZE])
 {
-    return is_below(path, from) &&
+    return is_inside_dir(path, from) &&
            snprintf(out, FIRMWARE_PATH_SIZE, "%s%s", to, path + strlen(from)) < FIRMWARE_PATH_SIZE;
 }
 
-static bool move_state(xmlNode *backend, const char *from, const char *to)
+static bool move_tpm_state_path(xmlNode *backend, const char *from, const char *to)
 {
     xmlNode *source = xml_child(backend, "source", false);
     xmlChar *path = source != NULL ? xmlGetNoNsProp(source, X("path")) : NULL;
@@ -334,12 +338,12 @@ static bool move_state(xmlNode *backend, const char *from, const char *to)
     return moves;
 }
 
-bool firmware_move(struct domain *d, const char *from, const char *to)
+bool firmware_change_dir(struct domain *d, const char *from, const char *to)
 {
     const struct domain_device *tpm = firmware_tpm(d);
-    const xmlNode *note = find_note(xmlDocGetRootElement(d->tree));
+    const xmlNode *note = find_firmware_metadata(xmlDocGetRootElement(d->tree));
     char now[FIRMWARE_PATH_SIZE];
-    bool variables = move_path(firmware_variables(d), from, to, now);
+    bool variables = move_path(firmware_variables_path(d), from, to, now);
 
     if (variables && d->nvram.source_node != NULL) {
         (void)xmlSetProp(d->nvram.source_node, X("file"), X(now));
@@ -347,8 +351,9 @@ bool firmware_move(struct domain *d, const char *from, const char *to)
         xmlNodeSetContent(d->nvram.node, NULL);
         xmlNodeAddContent(d->nvram.node, X(now));
     }
-    return move_state(tpm != NULL ? xml_child(tpm->node, "backend", true) : xml_child(note, "backend", false),
-                      from, to) ||
+    return move_tpm_state_path(tpm != NULL ? xml_child(tpm->node, "backend", true)
+                                           : xml_child(note, "backend", false),
+                               from, to) ||
            variables;
 }
 
@@ -360,13 +365,13 @@ static void strip_tpm(xmlNode *tpm)
     xmlChar *path = source != NULL ? xmlGetNoNsProp(source, X("path")) : NULL;
     char folder[FIRMWARE_PATH_SIZE];
 
-    if (path != NULL && firmware_folder((const char *)path, folder)) {
+    if (path != NULL && firmware_dir_from_path((const char *)path, folder)) {
         remove_node(source);
     }
     xmlFree(path);
 }
 
-void firmware_strip(struct _xmlDoc *tree)
+void firmware_strip_paths(struct _xmlDoc *tree)
 {
     xmlNode *root = xmlDocGetRootElement(tree),
             *nvram = xml_child(xml_child(root, "os", true), "nvram", true);
@@ -374,7 +379,7 @@ void firmware_strip(struct _xmlDoc *tree)
     xmlChar *path = nvram != NULL ? xmlNodeGetContent(nvram) : NULL;
     char folder[FIRMWARE_PATH_SIZE];
 
-    if (path != NULL && firmware_folder((const char *)path, folder)) {
+    if (path != NULL && firmware_dir_from_path((const char *)path, folder)) {
         xmlNodeSetContent(nvram, NULL);
         if (nvram->properties == NULL) {
             remove_node(nvram);
@@ -386,5 +391,5 @@ void firmware_strip(struct _xmlDoc *tree)
             strip_tpm(n);
         }
     }
-    drop_note(root);
+    drop_firmware_metadata(root);
 }

@@ -27,15 +27,15 @@
  * libvirt manages it for VMs added before the cluster supported TPMs. Does nothing if no disk is on a
  * volume. After a change, the caller must call domain_renew().
  */
-void firmware_place(struct domain *d, const char *name, const char *uuid, const char *volume_dir, bool all,
-                    struct buf *said);
-/* Like firmware_place(), but uses the given directory. */
-void firmware_place_in(struct domain *d, const char *name, const char *folder, const char *volume_dir,
-                       bool all, struct buf *said);
+void firmware_assign_paths(struct domain *d, const char *name, const char *uuid, const char *volume_dir,
+                           bool all, struct buf *said);
+/* Like firmware_assign_paths(), but uses the given directory. */
+void firmware_assign_paths_in(struct domain *d, const char *name, const char *folder, const char *volume_dir,
+                              bool all, struct buf *said);
 /* Returns true if the VM uses UEFI with persistent variables. */
 bool firmware_has_variables(const struct domain *d);
 /* Returns the path of the UEFI variables file, or "" if none is set. */
-const char *firmware_variables(const struct domain *d);
+const char *firmware_variables_path(const struct domain *d);
 /* Returns the VM's emulated TPM, or NULL. */
 const struct domain_device *firmware_tpm(const struct domain *d);
 /* Returns true if the emulated TPM has version 2.0. */
@@ -43,28 +43,30 @@ bool firmware_is_tpm2(const struct domain_device *tpm);
 /* Gets the directory for the VM's firmware files and snapshot metadata, on the volume of its first
  * writable disk file. Falls back to the directory that its firmware already uses. Returns false if there
  * is neither. */
-bool firmware_new_folder(const struct domain *d, const char *name, const char *uuid, const char *volume_dir,
+bool firmware_choose_dir(const struct domain *d, const char *name, const char *uuid, const char *volume_dir,
                          char out[FIRMWARE_PATH_SIZE]);
 /* Builds the VM's firmware directory path on the given volume. Returns false if the path would be too
  * long. */
-bool firmware_folder_on(const char *volume, const char *name, const char *uuid, char out[FIRMWARE_PATH_SIZE]);
+bool firmware_dir_on_volume(const char *volume, const char *name, const char *uuid,
+                            char out[FIRMWARE_PATH_SIZE]);
 /* Gets the firmware directory from the path of a variables file or TPM directory. Returns false if the
  * path is not in such a directory. */
-bool firmware_folder(const char *path, char out[FIRMWARE_PATH_SIZE]);
+bool firmware_dir_from_path(const char *path, char out[FIRMWARE_PATH_SIZE]);
 /* Gets the path of a running domain's TPM state. Returns false if the domain has no emulated TPM. */
-bool firmware_state(const struct domain *running, char out[FIRMWARE_PATH_SIZE]);
+bool firmware_tpm_state_path(const struct domain *running, char out[FIRMWARE_PATH_SIZE]);
 /* Gets the host-local path that the UEFI variables had before the VM was added to the cluster. */
-void firmware_variables_before(const struct domain *d, char out[FIRMWARE_PATH_SIZE]);
+void firmware_original_nvram_path(const struct domain *d, char out[FIRMWARE_PATH_SIZE]);
 
 /* Changes the VM's TPM into a connection to the external emulator at `socket`, for libvirt. Returns RC_OK
  * or RC_NO_MEMORY. */
-int firmware_connect(struct domain *d, const char *socket);
-/* Reverses firmware_connect() in a running domain's XML. Returns false if the domain has no such TPM. */
-bool firmware_disconnect(struct domain *d);
+int firmware_use_external_tpm(struct domain *d, const char *socket);
+/* Reverses firmware_use_external_tpm() in a running domain's XML. Returns false if the domain has no such
+ * TPM. */
+bool firmware_undo_external_tpm(struct domain *d);
 /* Changes the firmware paths in a definition or live XML from directory `from` to `to`. Returns false if
  * no path is in `from`. After a change, the caller must call domain_renew(). */
-bool firmware_move(struct domain *d, const char *from, const char *to);
-/* Removes what firmware_place() adds to a domain's tree, so that two definitions can be compared. */
-void firmware_strip(struct _xmlDoc *tree);
+bool firmware_change_dir(struct domain *d, const char *from, const char *to);
+/* Removes what firmware_assign_paths() adds to a domain's tree, so that two definitions can be compared. */
+void firmware_strip_paths(struct _xmlDoc *tree);
 
 #endif

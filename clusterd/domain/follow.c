@@ -13,7 +13,7 @@
 
 /* ---- helpers for the follow_*.c files ---- */
 
-void follow_say(struct following *c, const char *fmt, ...)
+void follow_report_change(struct follow_context *c, const char *fmt, ...)
 {
     char text[SAID_SIZE];
     va_list ap;
@@ -26,16 +26,16 @@ void follow_say(struct following *c, const char *fmt, ...)
     buf_raw(c->said, text, strlen(text));
 }
 
-xmlChar *follow_value(const xmlNode *n, const char *attribute)
+xmlChar *follow_get_attribute(const xmlNode *n, const char *attribute)
 {
     return n ? xmlGetNoNsProp(n, X(attribute)) : NULL;
 }
 
 /* Returns true for an element that libvirt adds to a running domain's XML. User-defined aliases begin with
  * "ua-". */
-static bool is_filled_in(const xmlNode *n)
+static bool is_filled_in_by_libvirt(const xmlNode *n)
 {
-    xmlChar *name = xmlStrEqual(n->name, X("alias")) ? follow_value(n, "name") : NULL;
+    xmlChar *name = xmlStrEqual(n->name, X("alias")) ? follow_get_attribute(n, "name") : NULL;
     bool is =
         (name != NULL && strncmp((const char *)name, "ua-", 3) != 0) || xmlStrEqual(n->name, X("mirror"));
 
@@ -43,7 +43,7 @@ static bool is_filled_in(const xmlNode *n)
     return is;
 }
 
-static void clean(xmlNode *n)
+static void strip_runtime_data(xmlNode *n)
 {
     static const char *const numbers[] = {"index", "portid"};
 
@@ -52,28 +52,29 @@ static void clean(xmlNode *n)
     }
     for (xmlNode *child = n->children, *next; child != NULL; child = next) {
         next = child->next;
-        if (child->type == XML_ELEMENT_NODE && is_filled_in(child)) {
-            xml_drop(child);
+        if (child->type == XML_ELEMENT_NODE && is_filled_in_by_libvirt(child)) {
+            xml_remove_element(child);
         } else if (child->type == XML_ELEMENT_NODE) {
-            clean(child);
+            strip_runtime_data(child);
         }
     }
 }
 
-xmlNode *follow_copy(const xmlNode *of)
+xmlNode *follow_copy_element(const xmlNode *of)
 {
     xmlNode *copy = xmlDocCopyNode((xmlNode *)(uintptr_t)of, of->doc, 1);
 
     if (copy != NULL) {
-        clean(copy);
+        strip_runtime_data(copy);
     }
     return copy;
 }
 
-void follow_child(struct following *c, const xmlNode *device, const xmlNode *now, const char *name)
+void follow_replace_child(struct follow_context *c, const xmlNode *device, const xmlNode *now,
+                          const char *name)
 {
     const xmlNode *old = xml_child(device, name, false), *from = xml_child(now, name, false);
-    xmlNode *copy = from ? follow_copy(from) : NULL;
+    xmlNode *copy = from ? follow_copy_element(from) : NULL;
 
     c->edit.failed |= from != NULL && copy == NULL;
     if (old != NULL && copy != NULL) {
@@ -86,7 +87,7 @@ void follow_child(struct following *c, const xmlNode *device, const xmlNode *now
     xmlFreeNode(copy);
 }
 
-void follow_attach(struct following *c, const xmlNode *device)
+void follow_append_device(struct follow_context *c, const xmlNode *device)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(c->into->tree), "devices", false);
 
@@ -96,7 +97,7 @@ void follow_attach(struct following *c, const xmlNode *device)
     }
 }
 
-void follow_apart(struct following *c, const char *what, const char *which)
+void follow_report_host_local(struct follow_context *c, const char *what, const char *which)
 {
     struct buf *b = &c->f->apart;
 
@@ -118,10 +119,10 @@ void follow_fini(struct follow *f)
 
 /* Applies the differences between `was` and `now` to `into`. *text gets the new XML, which the caller
  * frees, or NULL if nothing has changed. */
-static int changed_text(const struct domain *into, const struct domain *was, const struct domain *now,
-                        struct follow *f, struct buf *said, char **text)
+static int apply_live_changes(const struct domain *into, const struct domain *was, const struct domain *now,
+                              struct follow *f, struct buf *said, char **text)
 {
-    struct following c = {.into = into, .was = was, .now = now, .f = f, .said = said};
+    struct follow_context c = {.into = into, .was = was, .now = now, .f = f, .said = said};
     int rc = RC_OK;
 
     *text = NULL;
@@ -134,7 +135,7 @@ static int changed_text(const struct domain *into, const struct domain *was, con
         follow_size(&c);
     }
     if (c.edit.changes > 0) {
-        *text = xml_edit_done(&c.edit);
+        *text = xml_edit_apply(&c.edit);
     }
     if (c.edit.failed || said->failed || f->apart.failed || (c.edit.changes > 0 && *text == NULL)) {
         free(*text);
@@ -145,7 +146,7 @@ static int changed_text(const struct domain *into, const struct domain *was, con
     return rc;
 }
 
-static int renew(struct domain *d, char *text, struct err *e)
+static int reload_domain(struct domain *d, char *text, struct err *e)
 {
     int rc = RC_OK;
 
@@ -157,8 +158,8 @@ static int renew(struct domain *d, char *text, struct err *e)
     return rc;
 }
 
-static int follow(struct domain *d, struct domain *next, const struct domain *now, struct follow *f,
-                  struct err *e)
+static int update_definitions(struct domain *d, struct domain *next, const struct domain *now,
+                              struct follow *f, struct err *e)
 {
     struct follow again = {.whole = f->whole, .balloon_kib = f->balloon_kib, .same = f->same};
     char *text, *next_text = NULL;
@@ -166,10 +167,10 @@ static int follow(struct domain *d, struct domain *next, const struct domain *no
     int rc;
 
     f->admitted = next;
-    rc = changed_text(d, d, now, f, &f->changed, &text);
+    rc = apply_live_changes(d, d, now, f, &f->changed, &text);
     f->admitted = NULL;
     if (rc == RC_OK && next != NULL) {
-        rc = changed_text(next, d, now, &again, &unsaid, &next_text);
+        rc = apply_live_changes(next, d, now, &again, &unsaid, &next_text);
     }
     buf_fini(&unsaid);
     follow_fini(&again);
@@ -177,29 +178,30 @@ static int follow(struct domain *d, struct domain *next, const struct domain *no
         free(text);
         return err_set(e, rc, "out of memory");
     }
-    rc = renew(d, text, e);
+    rc = reload_domain(d, text, e);
     if (next_text != NULL && rc == RC_OK) {
-        rc = renew(next, next_text, e);
+        rc = reload_domain(next, next_text, e);
     } else {
         free(next_text);
     }
     if (rc == RC_OK && f->changed.len > 0) {
-        follow_images(d, now, f->whole, &f->images);
+        follow_list_images(d, now, f->whole, &f->images);
         if (next != NULL) {
-            follow_images(next, now, f->whole, &f->next_images);
+            follow_list_images(next, now, f->whole, &f->next_images);
         }
         rc = f->images.failed || f->next_images.failed ? err_set(e, RC_NO_MEMORY, "out of memory") : RC_OK;
     }
     return rc;
 }
 
-int domain_follow(struct domain *d, struct domain *next, const char *live, struct follow *f, struct err *e)
+int domain_update_from_live(struct domain *d, struct domain *next, const char *live, struct follow *f,
+                            struct err *e)
 {
     struct domain now;
     int rc = domain_load(live, strlen(live), "the running domain's XML", &now, e);
 
     if (rc == RC_OK) {
-        rc = follow(d, next, &now, f, e);
+        rc = update_definitions(d, next, &now, f, e);
     }
     domain_fini(&now);
     return rc;

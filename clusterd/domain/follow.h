@@ -40,10 +40,11 @@ void follow_fini(struct follow *f);
  * derived from d, or NULL. It gets the same changes, except where it already differs from d. Returns
  * RC_OK, RC_BAD_INPUT or RC_NO_MEMORY. After an error, d and next may only be passed to domain_fini().
  */
-int domain_follow(struct domain *d, struct domain *next, const char *live, struct follow *f, struct err *e);
+int domain_update_from_live(struct domain *d, struct domain *next, const char *live, struct follow *f,
+                            struct err *e);
 
 /* Appends a stopped VM's images, as far as d names them, in the format of `images` in struct follow.
  * `whole` is as in that struct. */
-void domain_images(const struct domain *d, bool whole, struct buf *images);
+void domain_list_images(const struct domain *d, bool whole, struct buf *images);
 
 #endif

@@ -20,8 +20,8 @@ static bool is_card(const struct domain_device *dev)
 
 static bool same_card(const struct domain_device *a, const struct domain_device *b)
 {
-    xmlChar *x = follow_value(xml_child(a->node, "mac", false), "address");
-    xmlChar *y = follow_value(xml_child(b->node, "mac", false), "address");
+    xmlChar *x = follow_get_attribute(xml_child(a->node, "mac", false), "address");
+    xmlChar *y = follow_get_attribute(xml_child(b->node, "mac", false), "address");
     bool same = x != NULL && y != NULL && strcasecmp((const char *)x, (const char *)y) == 0;
 
     xmlFree(x);
@@ -29,7 +29,8 @@ static bool same_card(const struct domain_device *a, const struct domain_device 
     return same;
 }
 
-static const struct domain_device *card_of(const struct domain *d, const struct domain_device *card)
+static const struct domain_device *find_matching_card(const struct domain *d,
+                                                      const struct domain_device *card)
 {
     for (size_t i = 0; i < d->n_devices; i++) {
         if (is_card(&d->devices[i]) && same_card(&d->devices[i], card)) {
@@ -41,7 +42,7 @@ static const struct domain_device *card_of(const struct domain *d, const struct 
 
 /* Returns true if an interface has no MAC address. libvirt generates a new one at each start, so that
  * interface cannot be matched. */
-static bool has_nameless_card(const struct domain *d)
+static bool has_card_without_mac(const struct domain *d)
 {
     for (size_t i = 0; i < d->n_devices; i++) {
         if (is_card(&d->devices[i]) && !same_card(&d->devices[i], &d->devices[i])) {
@@ -53,9 +54,9 @@ static bool has_nameless_card(const struct domain *d)
 
 /* Describes the interface's connection, such as "network lan", "bridge br0" or "user". Prefers the
  * network's name, because the live XML shows a bridged network as a bridge with a `network` attribute. */
-static void net_of(const struct domain_device *card, char out[NET_SIZE])
+static void describe_network(const struct domain_device *card, char out[NET_SIZE])
 {
-    xmlChar *network = follow_value(xml_child(card->node, "source", false), "network");
+    xmlChar *network = follow_get_attribute(xml_child(card->node, "source", false), "network");
 
     if (network != NULL) {
         (void)snprintf(out, NET_SIZE, "network %.150s", (const char *)network);
@@ -67,7 +68,7 @@ static void net_of(const struct domain_device *card, char out[NET_SIZE])
 
 static bool is_down(const struct domain_device *card)
 {
-    xmlChar *state = follow_value(xml_child(card->node, "link", false), "state");
+    xmlChar *state = follow_get_attribute(xml_child(card->node, "link", false), "state");
     bool down = state != NULL && xmlStrEqual(state, X("down"));
 
     xmlFree(state);
@@ -76,7 +77,7 @@ static bool is_down(const struct domain_device *card)
 
 static const char *mac_of(const struct domain_device *card, char out[24])
 {
-    xmlChar *mac = follow_value(xml_child(card->node, "mac", false), "address");
+    xmlChar *mac = follow_get_attribute(xml_child(card->node, "mac", false), "address");
 
     (void)snprintf(out, 24, "%s", mac ? (const char *)mac : "");
     xmlFree(mac);
@@ -88,9 +89,9 @@ static const char *mac_of(const struct domain_device *card, char out[24])
 static xmlNode *copy_card(const struct domain_device *now)
 {
     static const char *const noted[] = {"bridge", "dev", "mode"};
-    xmlNode *copy = follow_copy(now->node), *source = copy ? xml_child(copy, "source", false) : NULL;
+    xmlNode *copy = follow_copy_element(now->node), *source = copy ? xml_child(copy, "source", false) : NULL;
     xmlNode *target = copy ? xml_child(copy, "target", false) : NULL;
-    xmlChar *dev = follow_value(target, "dev");
+    xmlChar *dev = follow_get_attribute(target, "dev");
 
     if (source != NULL && xmlHasProp(source, X("network")) != NULL) {
         (void)xmlSetProp(copy, X("type"), X("network"));
@@ -100,89 +101,90 @@ static xmlNode *copy_card(const struct domain_device *now)
     }
     if (dev != NULL &&
         (strncmp((const char *)dev, "vnet", 4) == 0 || strncmp((const char *)dev, "macvtap", 7) == 0)) {
-        xml_drop(target);
+        xml_remove_element(target);
     }
     xmlFree(dev);
     return copy;
 }
 
 /* Updates the interface's source and link state, the only parts that can change while it is attached. */
-static void change_card(struct following *c, const struct domain_device *card,
+static void change_card(struct follow_context *c, const struct domain_device *card,
                         const struct domain_device *now, bool moved)
 {
     xmlNode *copy = copy_card(now);
-    xmlChar *type = follow_value(copy, "type");
+    xmlChar *type = follow_get_attribute(copy, "type");
 
     c->edit.failed |= copy == NULL;
     if (copy != NULL && moved) {
         if (type != NULL && strcmp(card->type, (const char *)type) != 0) {
             xml_edit_attribute(&c->edit, card->node, "type", (const char *)type);
         }
-        follow_child(c, card->node, copy, "source");
+        follow_replace_child(c, card->node, copy, "source");
     }
     if (copy != NULL && is_down(card) != is_down(now)) {
-        follow_child(c, card->node, copy, "link");
+        follow_replace_child(c, card->node, copy, "link");
     }
     xmlFree(type);
     xmlFreeNode(copy);
 }
 
-static void follow_card(struct following *c, const struct domain_device *card,
-                        const struct domain_device *into)
+static void update_card_from_live(struct follow_context *c, const struct domain_device *card,
+                                  const struct domain_device *into)
 {
-    const struct domain_device *now = card_of(c->now, card);
+    const struct domain_device *now = find_matching_card(c->now, card);
     char was[NET_SIZE], is[NET_SIZE], mac[24];
 
-    net_of(card, was);
+    describe_network(card, was);
     if (now == NULL) {
-        follow_say(c, "network card %s detached: %s", mac_of(card, mac), was);
+        follow_report_change(c, "network card %s detached: %s", mac_of(card, mac), was);
         xml_edit_remove(&c->edit, into->node);
         return;
     }
-    net_of(now, is);
+    describe_network(now, is);
     if (strcmp(was, is) != 0) {
-        follow_say(c, "network card %s: %s -> %s", mac_of(card, mac), was, is);
+        follow_report_change(c, "network card %s: %s -> %s", mac_of(card, mac), was, is);
     }
     if (is_down(card) != is_down(now)) {
-        follow_say(c, "network card %s: link is %s", mac_of(card, mac), is_down(now) ? "down" : "up");
+        follow_report_change(c, "network card %s: link is %s", mac_of(card, mac),
+                             is_down(now) ? "down" : "up");
     }
     if (strcmp(was, is) != 0 || is_down(card) != is_down(now)) {
         change_card(c, into, now, strcmp(was, is) != 0);
     }
 }
 
-static void attach_card(struct following *c, const struct domain_device *now)
+static void attach_card(struct follow_context *c, const struct domain_device *now)
 {
     char net[NET_SIZE], mac[24];
     xmlNode *copy = copy_card(now);
 
-    net_of(now, net);
-    follow_say(c, "network card %s attached: %s", mac_of(now, mac), net);
-    follow_attach(c, copy);
+    describe_network(now, net);
+    follow_report_change(c, "network card %s attached: %s", mac_of(now, mac), net);
+    follow_append_device(c, copy);
     xmlFreeNode(copy);
 }
 
-void follow_cards(struct following *c)
+void follow_cards(struct follow_context *c)
 {
     for (size_t i = 0; i < c->was->n_devices; i++) {
         const struct domain_device *card = &c->was->devices[i];
-        const struct domain_device *into = is_card(card) ? card_of(c->into, card) : NULL;
+        const struct domain_device *into = is_card(card) ? find_matching_card(c->into, card) : NULL;
 
         if (into != NULL && strcmp(into->source, card->source) == 0) {
-            follow_card(c, card, into);
+            update_card_from_live(c, card, into);
         }
     }
-    for (size_t i = 0; i < c->now->n_devices && !has_nameless_card(c->was); i++) {
+    for (size_t i = 0; i < c->now->n_devices && !has_card_without_mac(c->was); i++) {
         const struct domain_device *now = &c->now->devices[i];
 
         char mac[24];
 
-        if (!is_card(now) || card_of(c->was, now) != NULL) {
+        if (!is_card(now) || find_matching_card(c->was, now) != NULL) {
             continue;
         }
         if (strcmp(now->type, "hostdev") == 0) {
-            follow_apart(c, "passthrough network card", mac_of(now, mac));
-        } else if (card_of(c->into, now) == NULL) {
+            follow_report_host_local(c, "passthrough network card", mac_of(now, mac));
+        } else if (find_matching_card(c->into, now) == NULL) {
             attach_card(c, now);
         }
     }

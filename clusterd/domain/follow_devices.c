@@ -46,24 +46,24 @@ static bool is_kind(const xmlNode *n, const struct kind *kind)
         return false;
     }
     /* Ignore PS/2 inputs and the iTCO watchdog, which libvirt adds to every PC. */
-    which = follow_value(n, strcmp(kind->element, "input") == 0 ? "bus" : "model");
+    which = follow_get_attribute(n, strcmp(kind->element, "input") == 0 ? "bus" : "model");
     is = which == NULL || (!xmlStrEqual(which, X("ps2")) && !xmlStrEqual(which, X("itco")));
     xmlFree(which);
     return is;
 }
 
-static const xmlNode *devices_of(const struct domain *d)
+static const xmlNode *first_device_node(const struct domain *d)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", false);
 
     return devices ? devices->children : NULL;
 }
 
-static unsigned count(const struct domain *d, const struct kind *kind)
+static unsigned count_devices(const struct domain *d, const struct kind *kind)
 {
     unsigned count = 0;
 
-    for (const xmlNode *n = devices_of(d); n != NULL; n = n->next) {
+    for (const xmlNode *n = first_device_node(d); n != NULL; n = n->next) {
         count += is_kind(n, kind);
     }
     return count;
@@ -80,7 +80,7 @@ static xmlChar *value_at(const xmlNode *n, const char *path)
         n = xml_child(n, name, false);
         path += len + (path[len] == '/');
     }
-    return n == NULL ? NULL : *path == '@' ? follow_value(n, path + 1) : xmlNodeGetContent(n);
+    return n == NULL ? NULL : *path == '@' ? follow_get_attribute(n, path + 1) : xmlNodeGetContent(n);
 }
 
 static void key_of(const xmlNode *n, const struct kind *kind, char key[KEY_SIZE])
@@ -104,11 +104,12 @@ static void key_of(const xmlNode *n, const struct kind *kind, char key[KEY_SIZE]
 }
 
 /* Returns the nth device (from 0) of this kind with this key, or NULL. */
-static const xmlNode *find(const struct domain *d, const struct kind *kind, const char *key, unsigned nth)
+static const xmlNode *find_nth_device(const struct domain *d, const struct kind *kind, const char *key,
+                                      unsigned nth)
 {
     char other[KEY_SIZE];
 
-    for (const xmlNode *n = devices_of(d); n != NULL; n = n->next) {
+    for (const xmlNode *n = first_device_node(d); n != NULL; n = n->next) {
         if (is_kind(n, kind)) {
             key_of(n, kind, other);
             if (strcmp(key, other) == 0 && nth-- == 0) {
@@ -120,8 +121,8 @@ static const xmlNode *find(const struct domain *d, const struct kind *kind, cons
 }
 
 /* Returns the device of d that corresponds to n, or NULL. Stores n's key in `key`. */
-static const xmlNode *twin(const struct domain *d, const xmlNode *n, const struct kind *kind,
-                           char key[KEY_SIZE])
+static const xmlNode *find_matching_device(const struct domain *d, const xmlNode *n, const struct kind *kind,
+                                           char key[KEY_SIZE])
 {
     char other[KEY_SIZE];
     unsigned before = 0;
@@ -133,77 +134,78 @@ static const xmlNode *twin(const struct domain *d, const xmlNode *n, const struc
             before += strcmp(key, other) == 0;
         }
     }
-    return find(d, kind, key, before);
+    return find_nth_device(d, kind, key, before);
 }
 
 /* ---- attaching and detaching ---- */
 
 /* Adds a device to the definition. A memory module's address is dropped, because libvirt assigns it at
  * each start. */
-static void attach(struct following *c, const xmlNode *now, const struct kind *kind, const char *key)
+static void attach_device(struct follow_context *c, const xmlNode *now, const struct kind *kind,
+                          const char *key)
 {
-    xmlNode *copy = follow_copy(now), *address = copy ? xml_child(copy, "address", false) : NULL;
+    xmlNode *copy = follow_copy_element(now), *address = copy ? xml_child(copy, "address", false) : NULL;
 
     if (address != NULL && strcmp(kind->element, "memory") == 0) {
-        xml_drop(address);
+        xml_remove_element(address);
     }
-    follow_say(c, "%s attached: %s", kind->for_people, key);
-    follow_attach(c, copy);
+    follow_report_change(c, "%s attached: %s", kind->for_people, key);
+    follow_append_device(c, copy);
     xmlFreeNode(copy);
 }
 
 /* Adds up to `more` live devices of this kind that the definition lacks, starting with the last. */
-static void attach_new(struct following *c, const struct kind *kind, unsigned more)
+static void attach_new_devices(struct follow_context *c, const struct kind *kind, unsigned more)
 {
-    const xmlNode *n = devices_of(c->now);
+    const xmlNode *n = first_device_node(c->now);
     char key[KEY_SIZE];
 
     while (n != NULL && n->next != NULL) {
         n = n->next;
     }
     for (; n != NULL && more > 0; n = n->prev) {
-        if (!is_kind(n, kind) || twin(c->was, n, kind, key) != NULL) {
+        if (!is_kind(n, kind) || find_matching_device(c->was, n, kind, key) != NULL) {
             continue;
         }
         more--;
         if (strcmp(kind->element, "hostdev") == 0) {
-            follow_apart(c, kind->for_people, key);
-        } else if (twin(c->into, n, kind, key) == NULL) {
-            attach(c, n, kind, key);
+            follow_report_host_local(c, kind->for_people, key);
+        } else if (find_matching_device(c->into, n, kind, key) == NULL) {
+            attach_device(c, n, kind, key);
         }
     }
 }
 
-static void detach_gone(struct following *c, const struct kind *kind, unsigned less)
+static void detach_removed_devices(struct follow_context *c, const struct kind *kind, unsigned less)
 {
     char key[KEY_SIZE];
 
-    for (const xmlNode *n = devices_of(c->was); n != NULL && less > 0; n = n->next) {
+    for (const xmlNode *n = first_device_node(c->was); n != NULL && less > 0; n = n->next) {
         const xmlNode *into;
 
         /* Skip devices with a startupPolicy: libvirt omits them at the start if this host lacks them. */
-        if (!is_kind(n, kind) || twin(c->now, n, kind, key) != NULL ||
+        if (!is_kind(n, kind) || find_matching_device(c->now, n, kind, key) != NULL ||
             xmlHasProp(xml_child(n, "source", false), X("startupPolicy")) != NULL) {
             continue;
         }
         less--;
-        into = twin(c->into, n, kind, key);
+        into = find_matching_device(c->into, n, kind, key);
         if (into != NULL) {
-            follow_say(c, "%s detached: %s", kind->for_people, key);
+            follow_report_change(c, "%s detached: %s", kind->for_people, key);
             xml_edit_remove(&c->edit, into);
         }
     }
 }
 
-void follow_devices(struct following *c)
+void follow_devices(struct follow_context *c)
 {
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        unsigned was = count(c->was, &kinds[i]), now = count(c->now, &kinds[i]);
+        unsigned was = count_devices(c->was, &kinds[i]), now = count_devices(c->now, &kinds[i]);
 
         if (now > was) {
-            attach_new(c, &kinds[i], now - was);
+            attach_new_devices(c, &kinds[i], now - was);
         } else if (was > now) {
-            detach_gone(c, &kinds[i], was - now);
+            detach_removed_devices(c, &kinds[i], was - now);
         }
     }
 }

@@ -20,7 +20,7 @@ static bool is_drive(const struct domain_disk *k)
 
 /* Returns the path of the image at depth `below` in the disk's chain (0: the disk itself), or NULL if d
  * names none. */
-static const char *image_of(const struct domain *d, const struct domain_disk *disk, unsigned below)
+static const char *image_at_depth(const struct domain *d, const struct domain_disk *disk, unsigned below)
 {
     const struct domain_disk *end = d->disks + d->n_disks;
 
@@ -32,20 +32,20 @@ static const char *image_of(const struct domain *d, const struct domain_disk *di
     return NULL;
 }
 
-static bool same_image(const struct following *c, const char *was, const char *is)
+static bool same_image(const struct follow_context *c, const char *was, const char *is)
 {
     return strcmp(was, is) == 0 || (c->f->same && *was && *is && c->f->same(was, is));
 }
 
 /* Returns true if the disk's chain has changed, as far down as the definition names it. A different path
  * to the same file is not a change. */
-static bool has_moved(const struct following *c, const struct domain_disk *disk,
-                      const struct domain_disk *now)
+static bool chain_has_changed(const struct follow_context *c, const struct domain_disk *disk,
+                              const struct domain_disk *now)
 {
     const char *was, *is;
 
-    for (unsigned below = 0; (was = image_of(c->was, disk, below)) != NULL; below++) {
-        is = image_of(c->now, now, below);
+    for (unsigned below = 0; (was = image_at_depth(c->was, disk, below)) != NULL; below++) {
+        is = image_at_depth(c->now, now, below);
         if (!same_image(c, was, is ? is : "")) {
             return true;
         }
@@ -55,20 +55,21 @@ static bool has_moved(const struct following *c, const struct domain_disk *disk,
 
 /* Updates the disk's type, source and format. The backing chain is updated only if the definition lists
  * one; otherwise libvirt reads it from the image. */
-static void move_disk(struct following *c, const struct domain_disk *disk, const struct domain_disk *now)
+static void update_disk_source(struct follow_context *c, const struct domain_disk *disk,
+                               const struct domain_disk *now)
 {
     const xmlNode *driver = xml_child(disk->node, "driver", false);
 
     if (strcmp(disk->type, now->type) != 0) {
         xml_edit_attribute(&c->edit, disk->node, "type", now->type);
     }
-    follow_child(c, disk->node, now->node, "source");
-    follow_child(c, disk->node, now->node, "auth"); /* the older location of the source's <auth> */
+    follow_replace_child(c, disk->node, now->node, "source");
+    follow_replace_child(c, disk->node, now->node, "auth"); /* the older location of the source's <auth> */
     if (xml_child(disk->node, "backingStore", false) != NULL) {
-        follow_child(c, disk->node, now->node, "backingStore");
+        follow_replace_child(c, disk->node, now->node, "backingStore");
     }
     if (driver == NULL) {
-        follow_child(c, disk->node, now->node, "driver");
+        follow_replace_child(c, disk->node, now->node, "driver");
     } else if (strcmp(disk->format, now->format) != 0) {
         xml_edit_attribute(&c->edit, driver, "type", *now->format ? now->format : NULL);
     }
@@ -78,16 +79,17 @@ static void move_disk(struct following *c, const struct domain_disk *disk, const
 
 /* Returns true if the disk has a startupPolicy and this host lacks the file, so that libvirt omitted it at
  * the start. */
-static bool was_left_out(const struct following *c, const struct domain_disk *k)
+static bool was_omitted_at_start(const struct follow_context *c, const struct domain_disk *k)
 {
-    xmlChar *policy = follow_value(k->source_node, "startupPolicy");
+    xmlChar *policy = follow_get_attribute(k->source_node, "startupPolicy");
     bool left_out = policy != NULL && c->f->same != NULL && !c->f->same(k->source, k->source);
 
     xmlFree(policy);
     return left_out;
 }
 
-static void change_medium(struct following *c, const struct domain_disk *drive, const struct domain_disk *now)
+static void change_medium(struct follow_context *c, const struct domain_disk *drive,
+                          const struct domain_disk *now)
 {
     const xmlNode *driver = xml_child(drive->node, "driver", false);
 
@@ -96,10 +98,10 @@ static void change_medium(struct following *c, const struct domain_disk *drive, 
             /* The VM was started without this medium, so it may start without it again. */
             (void)xmlSetProp(now->source_node, X("startupPolicy"), X("optional"));
         }
-        move_disk(c, drive, now);
+        update_disk_source(c, drive, now);
     } else {
-        follow_child(c, drive->node, NULL, "source");
-        follow_child(c, drive->node, NULL, "backingStore");
+        follow_replace_child(c, drive->node, NULL, "source");
+        follow_replace_child(c, drive->node, NULL, "backingStore");
         if (strcmp(drive->type, "file") != 0) {
             xml_edit_attribute(&c->edit, drive->node, "type", "file");
         }
@@ -113,32 +115,34 @@ static void change_medium(struct following *c, const struct domain_disk *drive, 
 
 /* Returns true if the disk's changes are ignored: a <transient/> disk's overlay, and media changes when
  * only images are compared. */
-static bool is_left(const struct following *c, const struct domain_disk *disk)
+static bool disk_is_ignored(const struct follow_context *c, const struct domain_disk *disk)
 {
     return disk->transient || (is_drive(disk) && !c->f->whole);
 }
 
-static void follow_disk(struct following *c, const struct domain_disk *disk, const struct domain_disk *into)
+static void update_disk_from_live(struct follow_context *c, const struct domain_disk *disk,
+                                  const struct domain_disk *into)
 {
     const struct domain_disk *now = domain_disk(c->now, disk->target);
     const char *image = *disk->source ? disk->source : "empty";
 
-    if (is_left(c, disk) || (now == NULL && !c->f->whole) ||
-        ((now == NULL || !*now->source) && was_left_out(c, disk))) {
+    if (disk_is_ignored(c, disk) || (now == NULL && !c->f->whole) ||
+        ((now == NULL || !*now->source) && was_omitted_at_start(c, disk))) {
         return;
     }
     if (now == NULL) {
-        follow_say(c, "disk %s detached: %s", disk->target, image);
+        follow_report_change(c, "disk %s detached: %s", disk->target, image);
         xml_edit_remove(&c->edit, into->node);
-    } else if (has_moved(c, disk, now) && is_drive(disk)) {
-        follow_say(c, *now->source ? "%s: %s -> %s" : "%s: %s ejected", disk->target, image, now->source);
+    } else if (chain_has_changed(c, disk, now) && is_drive(disk)) {
+        follow_report_change(c, *now->source ? "%s: %s -> %s" : "%s: %s ejected", disk->target, image,
+                             now->source);
         change_medium(c, into, now);
-    } else if (has_moved(c, disk, now)) {
+    } else if (chain_has_changed(c, disk, now)) {
         bool other = strcmp(disk->source, now->source) != 0;
 
-        follow_say(c, other ? "%s: %s -> %s" : "%s: %s for %s", disk->target,
-                   other ? disk->source : "different backing files", now->source);
-        move_disk(c, into, now);
+        follow_report_change(c, other ? "%s: %s -> %s" : "%s: %s for %s", disk->target,
+                             other ? disk->source : "different backing files", now->source);
+        update_disk_source(c, into, now);
     }
 }
 
@@ -146,7 +150,8 @@ static void follow_disk(struct following *c, const struct domain_disk *disk, con
 
 /* Applies the cluster's rules for cache mode and sharing to the new disk's definition (C4, S8). The
  * running QEMU keeps the old settings until it exits. */
-static void make_safe(const struct following *c, xmlNode *disk, const struct domain_disk *now)
+static void apply_disk_safety_rules(const struct follow_context *c, xmlNode *disk,
+                                    const struct domain_disk *now)
 {
     xmlNode *driver = xml_child(disk, "driver", false), *shareable = xml_child(disk, "shareable", false);
 
@@ -157,14 +162,14 @@ static void make_safe(const struct following *c, xmlNode *disk, const struct dom
         (void)xmlSetProp(driver, X("cache"), X("none"));
     }
     if (shareable != NULL && !domain_shares(c->f->admitted, now->source)) {
-        xml_drop(shareable);
+        xml_remove_element(shareable);
     }
 }
 
 static bool is_scsi(const xmlNode *n, const char *element, const char *attribute, const xmlChar *number)
 {
-    xmlChar *type = xmlStrEqual(n->name, X(element)) ? follow_value(n, attribute) : NULL;
-    xmlChar *own = follow_value(n, "index");
+    xmlChar *type = xmlStrEqual(n->name, X(element)) ? follow_get_attribute(n, attribute) : NULL;
+    xmlChar *own = follow_get_attribute(n, "index");
     bool is = type != NULL && xmlStrEqual(type, X("scsi")) && (number == NULL || xmlStrEqual(own, number));
 
     xmlFree(type);
@@ -173,7 +178,7 @@ static bool is_scsi(const xmlNode *n, const char *element, const char *attribute
 }
 
 /* Returns the domain's SCSI controller with this index (NULL: any index), or NULL if there is none. */
-static const xmlNode *controller_of(const struct domain *d, const xmlChar *number)
+static const xmlNode *find_scsi_controller(const struct domain *d, const xmlChar *number)
 {
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", false);
 
@@ -199,40 +204,41 @@ static bool has_scsi_disks(const struct domain *d)
 
 /* Also adds the controller that was attached with a SCSI disk, because libvirt's default controller is a
  * different model. */
-static void attach_controller(struct following *c, const xmlNode *disk)
+static void attach_controller(struct follow_context *c, const xmlNode *disk)
 {
     const xmlNode *target = xml_child(disk, "target", false), *now;
-    xmlChar *number = follow_value(xml_child(disk, "address", false), "controller");
+    xmlChar *number = follow_get_attribute(xml_child(disk, "address", false), "controller");
 
     now = target != NULL && number != NULL && is_scsi(target, "target", "bus", NULL)
-              ? controller_of(c->now, number)
+              ? find_scsi_controller(c->now, number)
               : NULL;
-    if (now != NULL && controller_of(c->into, number) == NULL && !has_scsi_disks(c->into)) {
-        xmlNode *copy = follow_copy(now);
+    if (now != NULL && find_scsi_controller(c->into, number) == NULL && !has_scsi_disks(c->into)) {
+        xmlNode *copy = follow_copy_element(now);
 
-        follow_attach(c, copy);
+        follow_append_device(c, copy);
         xmlFreeNode(copy);
     }
     xmlFree(number);
 }
 
-static void attach_disk(struct following *c, const struct domain_disk *now)
+static void attach_disk(struct follow_context *c, const struct domain_disk *now)
 {
-    xmlNode *copy = follow_copy(now->node), *chain = copy ? xml_child(copy, "backingStore", false) : NULL;
+    xmlNode *copy = follow_copy_element(now->node),
+            *chain = copy ? xml_child(copy, "backingStore", false) : NULL;
 
     if (chain != NULL) { /* libvirt reads the chain from the image */
-        xml_drop(chain);
+        xml_remove_element(chain);
     }
     if (copy != NULL) {
-        make_safe(c, copy, now);
+        apply_disk_safety_rules(c, copy, now);
         attach_controller(c, copy);
     }
-    follow_say(c, "disk %s attached: %s", now->target, *now->source ? now->source : "empty");
-    follow_attach(c, copy);
+    follow_report_change(c, "disk %s attached: %s", now->target, *now->source ? now->source : "empty");
+    follow_append_device(c, copy);
     xmlFreeNode(copy);
 }
 
-void follow_disks(struct following *c)
+void follow_disks(struct follow_context *c)
 {
     for (size_t i = 0; i < c->was->n_disks; i++) {
         const struct domain_disk *disk = &c->was->disks[i];
@@ -241,7 +247,7 @@ void follow_disks(struct following *c)
 
         /* If the pending definition has replaced or removed this disk, the owner's edit wins. */
         if (into != NULL && strcmp(into->source, disk->source) == 0) {
-            follow_disk(c, disk, into);
+            update_disk_from_live(c, disk, into);
         }
     }
     for (size_t i = 0; i < c->now->n_disks && c->f->whole; i++) {
@@ -267,11 +273,11 @@ static void add_image(struct buf *images, const char *key, const char *path)
 
 /* Lists everything that a host needs to start the VM: firmware files, then disks, then backing files. With
  * `whole`, read-only disks are listed like backing files, because each host may have its own copy. */
-void follow_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images)
+void follow_list_images(const struct domain *d, const struct domain *now, bool whole, struct buf *images)
 {
     const struct domain_device *tpm = firmware_tpm(d);
 
-    add_image(images, "image: ", firmware_variables(d));
+    add_image(images, "image: ", firmware_variables_path(d));
     add_image(images, "image: ", tpm != NULL ? tpm->source : "");
     for (size_t i = 0; i < d->n_disks; i++) {
         if (d->disks[i].below == 0) {
@@ -294,7 +300,7 @@ void follow_images(const struct domain *d, const struct domain *now, bool whole,
     }
 }
 
-void domain_images(const struct domain *d, bool whole, struct buf *images)
+void domain_list_images(const struct domain *d, bool whole, struct buf *images)
 {
-    follow_images(d, d, whole, images);
+    follow_list_images(d, d, whole, images);
 }

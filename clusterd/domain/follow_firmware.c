@@ -9,20 +9,21 @@
 #include "domain/firmware.h"
 #include "domain/xml_read.h"
 
-static bool has_moved(const struct following *c, const char *was, const char *into, const char *now)
+static bool path_has_changed(const struct follow_context *c, const char *was, const char *into,
+                             const char *now)
 {
     return *was && *now && strcmp(was, now) != 0 && strcmp(was, into) == 0 &&
            !(c->f->same && c->f->same(was, now));
 }
 
-static void follow_variables(struct following *c)
+static void update_nvram_path(struct follow_context *c)
 {
-    const char *was = firmware_variables(c->was), *now = firmware_variables(c->now);
+    const char *was = firmware_variables_path(c->was), *now = firmware_variables_path(c->now);
 
-    if (!has_moved(c, was, firmware_variables(c->into), now)) {
+    if (!path_has_changed(c, was, firmware_variables_path(c->into), now)) {
         return;
     }
-    follow_say(c, "UEFI variables: %s -> %s", was, now);
+    follow_report_change(c, "UEFI variables: %s -> %s", was, now);
     if (c->into->nvram.source_node != NULL) {
         xml_edit_attribute(&c->edit, c->into->nvram.source_node, "file", now);
     } else {
@@ -30,22 +31,22 @@ static void follow_variables(struct following *c)
     }
 }
 
-static void follow_tpm(struct following *c)
+static void update_tpm_path(struct follow_context *c)
 {
     const struct domain_device *was = firmware_tpm(c->was), *into = firmware_tpm(c->into);
     char now[FIRMWARE_PATH_SIZE];
 
-    if (was == NULL || into == NULL || !firmware_state(c->now, now) ||
-        !has_moved(c, was->source, into->source, now)) {
+    if (was == NULL || into == NULL || !firmware_tpm_state_path(c->now, now) ||
+        !path_has_changed(c, was->source, into->source, now)) {
         return;
     }
-    follow_say(c, "TPM: %s -> %s", was->source, now);
+    follow_report_change(c, "TPM: %s -> %s", was->source, now);
     xml_edit_attribute(&c->edit, xml_child(xml_child(into->node, "backend", false), "source", false), "path",
                        now);
 }
 
-void follow_firmware(struct following *c)
+void follow_firmware(struct follow_context *c)
 {
-    follow_variables(c);
-    follow_tpm(c);
+    update_nvram_path(c);
+    update_tpm_path(c);
 }

@@ -19,9 +19,9 @@
 uint64_t follow_module_mib(const xmlNode *module)
 {
     const xmlNode *size = xml_child(xml_child(module, "target", false), "size", false);
-    xmlChar *unit = follow_value(size, "unit"), *text = size ? xmlNodeGetContent(size) : NULL;
+    xmlChar *unit = follow_get_attribute(size, "unit"), *text = size ? xmlNodeGetContent(size) : NULL;
     uint64_t bytes =
-        text ? strtoull((const char *)text, NULL, 10) * size_unit(unit ? (const char *)unit : "") : 0;
+        text ? strtoull((const char *)text, NULL, 10) * size_unit_scale(unit ? (const char *)unit : "") : 0;
 
     xmlFree(unit);
     xmlFree(text);
@@ -39,7 +39,7 @@ static uint64_t modules_mib(const struct domain *d)
     return sum;
 }
 
-static void put_mib(struct following *c, const xmlNode *element, uint64_t mib)
+static void put_mib(struct follow_context *c, const xmlNode *element, uint64_t mib)
 {
     char text[NUMBER_SIZE];
 
@@ -49,7 +49,7 @@ static void put_mib(struct following *c, const xmlNode *element, uint64_t mib)
 }
 
 /* Returns the balloon's size if it differs from the definition's, and otherwise 0. */
-static uint64_t balloon_mib(const struct following *c, uint64_t was, uint64_t now)
+static uint64_t balloon_mib(const struct follow_context *c, uint64_t was, uint64_t now)
 {
     uint64_t kib = now != was && c->f->balloon_kib != NULL ? c->f->balloon_kib() : 0;
     uint64_t mib = (kib + KIB_OF_MIB - 1) / KIB_OF_MIB;
@@ -57,7 +57,8 @@ static uint64_t balloon_mib(const struct following *c, uint64_t was, uint64_t no
     return mib != was ? mib : 0;
 }
 
-static void put_current(struct following *c, const xmlNode *memory, const xmlNode *current, uint64_t mib)
+static void set_current_memory(struct follow_context *c, const xmlNode *memory, const xmlNode *current,
+                               uint64_t mib)
 {
     char text[NUMBER_SIZE];
     xmlNode *made;
@@ -69,13 +70,13 @@ static void put_current(struct following *c, const xmlNode *memory, const xmlNod
     (void)snprintf(text, sizeof text, "%" PRIu64, mib);
     made = xmlNewDocNode(c->into->tree, NULL, X("currentMemory"), X(text));
     (void)xmlSetProp(made, X("unit"), X("MiB"));
-    xml_edit_behind(&c->edit, memory, made);
+    xml_edit_insert_after(&c->edit, memory, made);
     xmlFreeNode(made);
 }
 
 /* Updates <memory>, which includes the memory modules, and <currentMemory>, which is the balloon's size. */
-static void follow_memory(struct following *c, const struct domain_size *was, const struct domain_size *now,
-                          const struct domain_size *into)
+static void follow_memory(struct follow_context *c, const struct domain_size *was,
+                          const struct domain_size *now, const struct domain_size *into)
 {
     const xmlNode *root = xmlDocGetRootElement(c->into->tree), *memory = xml_child(root, "memory", false);
     const xmlNode *current = xml_child(root, "currentMemory", false);
@@ -87,8 +88,8 @@ static void follow_memory(struct following *c, const struct domain_size *was, co
         put_mib(c, memory, into->memory_mib + more);
     }
     if (memory != NULL && has != 0) {
-        follow_say(c, "memory %" PRIu64 " -> %" PRIu64 " MiB", had, has);
-        put_current(c, memory, current, has);
+        follow_report_change(c, "memory %" PRIu64 " -> %" PRIu64 " MiB", had, has);
+        set_current_memory(c, memory, current, has);
     } else if (current != NULL && more != 0) {
         put_mib(c, current, into->current_mib + more);
     }
@@ -97,8 +98,8 @@ static void follow_memory(struct following *c, const struct domain_size *was, co
 /* ---- vCPUs ---- */
 
 /* Updates only the current vCPU count, because the maximum cannot change while the VM runs. */
-static void follow_cpus(struct following *c, const struct domain_size *was, const struct domain_size *now,
-                        const struct domain_size *into)
+static void follow_cpus(struct follow_context *c, const struct domain_size *was,
+                        const struct domain_size *now, const struct domain_size *into)
 {
     const xmlNode *root = xmlDocGetRootElement(c->into->tree), *vcpu = xml_child(root, "vcpu", false);
     char text[NUMBER_SIZE];
@@ -106,15 +107,15 @@ static void follow_cpus(struct following *c, const struct domain_size *was, cons
     if (vcpu == NULL || now->current_cpus == was->current_cpus || into->current_cpus != was->current_cpus) {
         return;
     }
-    follow_say(c, "cpus %u -> %u", was->current_cpus, now->current_cpus);
+    follow_report_change(c, "cpus %u -> %u", was->current_cpus, now->current_cpus);
     (void)snprintf(text, sizeof text, "%u", now->current_cpus);
     xml_edit_attribute(&c->edit, vcpu, "current", now->current_cpus < into->cpus ? text : NULL);
     if (xml_child(root, "vcpus", false) != NULL) {
-        follow_child(c, root, xmlDocGetRootElement(c->now->tree), "vcpus");
+        follow_replace_child(c, root, xmlDocGetRootElement(c->now->tree), "vcpus");
     }
 }
 
-void follow_size(struct following *c)
+void follow_size(struct follow_context *c)
 {
     struct domain_size was = domain_size(c->was), now = domain_size(c->now), into = domain_size(c->into);
 

@@ -18,7 +18,7 @@ static xmlChar *address_text(const struct domain_device *card)
 
 /* Parses six groups of one or two hexadecimal digits, as libvirt does. Returns the end of the address, or
  * NULL. */
-static const char *parse(const char *at, char out[MAC_SIZE])
+static const char *parse_mac(const char *at, char out[MAC_SIZE])
 {
     for (size_t i = 0; i < 6; i++) {
         size_t n = strspn(at, DIGITS);
@@ -37,19 +37,19 @@ static const char *parse(const char *at, char out[MAC_SIZE])
 bool mac_of_card(const struct domain_device *card, char out[MAC_SIZE])
 {
     AUTO_XML_TEXT xmlChar *text = address_text(card);
-    const char *end = text != NULL ? parse((const char *)text, out) : NULL;
+    const char *end = text != NULL ? parse_mac((const char *)text, out) : NULL;
 
     return end != NULL && *end == '\0';
 }
 
 /* Finds the next address in a <mac> tag. *in_tag must be false on the first call. Returns the position at
  * which to continue, or NULL. */
-static const char *next_in_text(const char *at, bool *in_tag, char found[MAC_SIZE])
+static const char *next_mac_in_text(const char *at, bool *in_tag, char found[MAC_SIZE])
 {
     while (*in_tag || (at = strstr(at, "<mac")) != NULL) {
         at += strcspn(at, "'\">");
         *in_tag = *at != '\0' && *at != '>';
-        if (*in_tag && parse(++at, found) != NULL) {
+        if (*in_tag && parse_mac(++at, found) != NULL) {
             return at;
         }
     }
@@ -61,7 +61,7 @@ bool mac_in_text(const char *xml, const char *mac)
     char found[MAC_SIZE];
     bool in_tag = false;
 
-    while ((xml = next_in_text(xml, &in_tag, found)) != NULL) {
+    while ((xml = next_mac_in_text(xml, &in_tag, found)) != NULL) {
         if (strcmp(found, mac) == 0) {
             return true;
         }
@@ -75,7 +75,7 @@ uint64_t mac_summary(const char *xml)
     uint64_t summary = 0;
     bool in_tag = false;
 
-    while ((xml = next_in_text(xml, &in_tag, found)) != NULL) {
+    while ((xml = next_mac_in_text(xml, &in_tag, found)) != NULL) {
         struct hash h = hash_bytes((struct hash){0, 0}, found, MAC_SIZE);
 
         summary |= UINT64_C(1) << (h.lo % 32) | UINT64_C(1) << (32 + h.hi % 32);
@@ -83,13 +83,13 @@ uint64_t mac_summary(const char *xml)
     return summary;
 }
 
-bool mac_summaries_meet(uint64_t a, uint64_t b)
+bool mac_summaries_overlap(uint64_t a, uint64_t b)
 {
     return (uint32_t)(a & b) != 0 && (a & b) >> 32 != 0;
 }
 
 /* Parses other notations: 52-54-00-AA-BB-01, 5254.00aa.bb01 or 525400aabb01. */
-static bool parse_other(const char *at, char out[MAC_SIZE])
+static bool parse_other_notation(const char *at, char out[MAC_SIZE])
 {
     for (size_t i = 0; i < 6; i++) {
         if (strspn(at, DIGITS) < 2) {
@@ -110,11 +110,11 @@ void mac_adapt(struct domain *d, struct buf *said)
         AUTO_XML_TEXT xmlChar *text = address_text(card);
         char mac[MAC_SIZE];
 
-        if (text != NULL && !mac_of_card(card, mac) && parse_other((const char *)text, mac)) {
+        if (text != NULL && !mac_of_card(card, mac) && parse_other_notation((const char *)text, mac)) {
             (void)xmlSetProp(xml_child(card->node, "mac", true), (const xmlChar *)"address",
                              (const xmlChar *)mac);
-            adapt_say(said, "MAC address '%s' is now written as %s, the form that libvirt accepts",
-                      (const char *)text, mac);
+            adapt_report_change(said, "MAC address '%s' is now written as %s, the form that libvirt accepts",
+                                (const char *)text, mac);
         }
     }
 }

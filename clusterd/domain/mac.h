@@ -13,9 +13,9 @@ bool mac_of_card(const struct domain_device *card, char out[MAC_SIZE]);
  * XML comments. */
 bool mac_in_text(const char *xml, const char *mac);
 /* Returns a Bloom filter of the addresses that mac_in_text() would find. Two domains can share an address
- * only if mac_summaries_meet() is true for their filters. */
+ * only if mac_summaries_overlap() is true for their filters. */
 uint64_t mac_summary(const char *xml);
-bool mac_summaries_meet(uint64_t a, uint64_t b);
+bool mac_summaries_overlap(uint64_t a, uint64_t b);
 /* Converts addresses in the notation of Windows or network switches to libvirt's. See adapt.h. */
 void mac_adapt(struct domain *d, struct buf *said);
 /* Refuses an address that libvirt would refuse at the VM's start. */

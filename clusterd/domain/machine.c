@@ -45,7 +45,7 @@ static xmlNode *type_element(const xmlDoc *domain)
     return xml_child(xml_child(xmlDocGetRootElement(domain), "os", true), "type", true);
 }
 
-void machine_of(const xmlDoc *domain, char type[OFFER_SIZE])
+void machine_type_of(const xmlDoc *domain, char type[OFFER_SIZE])
 {
     const xmlNode *n = type_element(domain);
     AUTO_XML_TEXT xmlChar *machine = n != NULL ? xmlGetNoNsProp(n, X("machine")) : NULL;
@@ -62,12 +62,12 @@ bool machine_set(xmlDoc *domain, const char *type)
     return n != NULL && xmlSetProp(n, X("machine"), X(type)) != NULL;
 }
 
-void machine_resolve_as(xmlDoc *given, const xmlDoc *stored)
+void machine_resolve_alias(xmlDoc *given, const xmlDoc *stored)
 {
     char alias[OFFER_SIZE], type[OFFER_SIZE];
 
-    machine_of(given, alias);
-    machine_of(stored, type);
+    machine_type_of(given, alias);
+    machine_type_of(stored, type);
     if (machine_alias(type) != NULL && !machine_is_alias(type) && strcmp(machine_alias(type), alias) == 0) {
         (void)machine_set(given, type);
     }
@@ -89,7 +89,8 @@ static bool is_version_of(const char *type, const char *alias)
            version[strspn(version, "0123456789.")] == '\0';
 }
 
-static bool all_offer(const struct domain *d, const char *type, const char *const *offers, unsigned hosts)
+static bool all_hosts_offer(const struct domain *d, const char *type, const char *const *offers,
+                            unsigned hosts)
 {
     for (unsigned i = 0; i < hosts; i++) {
         if (offers_list_machines_of(offers[i], d) && !offers_have(offers[i], "machine", type)) {
@@ -111,7 +112,7 @@ bool machine_newest(const struct domain *d, const char *alias, const char *const
     type[0] = '\0';
     for (const char *at = first < hosts ? offers[first] : ""; offers_next(&at, "machine", candidate);) {
         if (is_version_of(candidate, alias) && strverscmp(candidate, type) > 0 &&
-            all_offer(d, candidate, offers, hosts)) {
+            all_hosts_offer(d, candidate, offers, hosts)) {
             memcpy(type, candidate, strlen(candidate) + 1);
         }
     }

@@ -9,7 +9,7 @@
 
 /* Copies the machine type that the XML requests. If it names none, the result is libvirt's default on x86,
  * and "" elsewhere. */
-void machine_of(const struct _xmlDoc *domain, char type[OFFER_SIZE]);
+void machine_type_of(const struct _xmlDoc *domain, char type[OFFER_SIZE]);
 /* Returns the alias of the type's family, such as "q35" for "pc-q35-7.2" or "q35". Returns NULL for an
  * unknown family. */
 const char *machine_alias(const char *type);
@@ -23,6 +23,6 @@ bool machine_newest(const struct domain *d, const char *alias, const char *const
 bool machine_set(struct _xmlDoc *domain, const char *type);
 /* If `given` uses an alias, replaces it with the type of that family in `stored`, so that the two can be
  * compared. */
-void machine_resolve_as(struct _xmlDoc *given, const struct _xmlDoc *stored);
+void machine_resolve_alias(struct _xmlDoc *given, const struct _xmlDoc *stored);
 
 #endif

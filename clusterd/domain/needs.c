@@ -15,7 +15,7 @@
 
 #define X(text) ((const xmlChar *)(text))
 
-struct taker {
+struct needs_collector {
     const struct domain *d;
     struct domain_needs *out;
     bool failed; /* out of memory */
@@ -23,7 +23,7 @@ struct taker {
 
 /* ---- reading the XML tree ---- */
 
-static const char *keep(struct taker *t, const char *text)
+static const char *intern_string(struct needs_collector *t, const char *text)
 {
     const xmlChar *kept = xmlDictLookup(t->d->texts, X(text), -1);
 
@@ -33,7 +33,7 @@ static const char *keep(struct taker *t, const char *text)
 
 /* Returns the value at a path such as "source/address@bus": an attribute or, without '@', the element's
  * text. Returns "" if it is missing. */
-static const char *value(struct taker *t, const xmlNode *n, const char *path)
+static const char *value_at_path(struct needs_collector *t, const xmlNode *n, const char *path)
 {
     char part[64];
     const char *text = "";
@@ -51,25 +51,25 @@ static const char *value(struct taker *t, const xmlNode *n, const char *path)
         char *from = (char *)found + strspn((char *)found, " \t\r\n");
 
         from[strcspn(from, "\r\n")] = '\0';
-        text = keep(t, from);
+        text = intern_string(t, from);
     }
     xmlFree(found);
     return text;
 }
 
 /* Returns true for a path in libvirt's own directories, where libvirt creates the files at each start. */
-static bool is_libvirts(const char *path)
+static bool is_libvirt_runtime_path(const char *path)
 {
     return strncmp(path, "/var/lib/libvirt/qemu/", 22) == 0 || strncmp(path, "/run/libvirt/", 13) == 0;
 }
 
-static struct domain_need *add(struct taker *t, xmlNode *node, enum need_kind kind, const char *what,
-                               const char *name)
+static struct domain_need *add_need(struct needs_collector *t, xmlNode *node, enum need_kind kind,
+                                    const char *what, const char *name)
 {
     struct domain_needs *o = t->out;
     struct domain_need *more;
 
-    if (*name == '\0' || is_libvirts(name)) {
+    if (*name == '\0' || is_libvirt_runtime_path(name)) {
         return NULL;
     }
     more = (o->n & (o->n - 1)) != 0 ? o->v : realloc(o->v, (o->n > 0 ? 2 * o->n : 1) * sizeof *more);
@@ -85,7 +85,7 @@ static struct domain_need *add(struct taker *t, xmlNode *node, enum need_kind ki
 
 /* ---- images ---- */
 
-static void take_disks(struct taker *t)
+static void add_disk_needs(struct needs_collector *t)
 {
     bool optional = false; /* the current disk's setting; also for its backing files */
 
@@ -96,14 +96,14 @@ static void take_disks(struct taker *t)
         struct domain_need *need;
 
         if (k->below == 0) {
-            optional = strcmp(value(t, k->source_node, "@startupPolicy"), "optional") == 0;
+            optional = strcmp(value_at_path(t, k->source_node, "@startupPolicy"), "optional") == 0;
         }
-        need = add(t, k->node, served ? NEED_SERVED : NEED_IMAGE,
-                   k->below > 0                       ? "the VM's backing file"
-                   : strcmp(k->device, "cdrom") == 0  ? "the VM's CD image"
-                   : strcmp(k->device, "floppy") == 0 ? "the VM's floppy image"
-                                                      : "the VM's disk",
-                   local || served ? k->source : "");
+        need = add_need(t, k->node, served ? NEED_SERVED : NEED_IMAGE,
+                        k->below > 0                       ? "the VM's backing file"
+                        : strcmp(k->device, "cdrom") == 0  ? "the VM's CD image"
+                        : strcmp(k->device, "floppy") == 0 ? "the VM's floppy image"
+                                                           : "the VM's disk",
+                        local || served ? k->source : "");
         if (need != NULL) {
             need->bare = served && xml_child(k->source_node, "host", t->d->tidy) == NULL;
             need->format = k->format;
@@ -114,11 +114,11 @@ static void take_disks(struct taker *t)
     }
 }
 
-static void take_qemu_disks(struct taker *t)
+static void add_qemu_disk_needs(struct needs_collector *t)
 {
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(t->d, &k);) {
-        struct domain_need *need =
-            add(t, k.node, NEED_IMAGE, "the VM's disk", k.path[0] == '/' ? keep(t, k.path) : "");
+        struct domain_need *need = add_need(t, k.node, NEED_IMAGE, "the VM's disk",
+                                            k.path[0] == '/' ? intern_string(t, k.path) : "");
 
         if (need != NULL) {
             need->format = strcmp(k.format, "raw") == 0 ? "raw" : "";
@@ -130,23 +130,24 @@ static void take_qemu_disks(struct taker *t)
 
 /* ---- firmware, kernel and data files ---- */
 
-static void take_os(struct taker *t)
+static void add_os_needs(struct needs_collector *t)
 {
     xmlNode *os = t->d->os, *root = xmlDocGetRootElement(t->d->tree);
 
-    (void)add(t, os, NEED_FILE, "the VM's firmware", value(t, os, "loader"));
-    (void)add(t, os, NEED_FILE, "the VM's UEFI variables template", value(t, os, "nvram@template"));
-    (void)add(t, os, NEED_FILE, "the VM's kernel", value(t, os, "kernel"));
-    (void)add(t, os, NEED_FILE, "the VM's initrd", value(t, os, "initrd"));
-    (void)add(t, os, NEED_FILE, "the VM's device tree", value(t, os, "dtb"));
-    (void)add(t, os, NEED_FILE, "the VM's ACPI table", value(t, os, "acpi/table"));
-    (void)add(t, root, NEED_EMULATOR, "the VM's emulator", t->d->emulator);
+    (void)add_need(t, os, NEED_FILE, "the VM's firmware", value_at_path(t, os, "loader"));
+    (void)add_need(t, os, NEED_FILE, "the VM's UEFI variables template",
+                   value_at_path(t, os, "nvram@template"));
+    (void)add_need(t, os, NEED_FILE, "the VM's kernel", value_at_path(t, os, "kernel"));
+    (void)add_need(t, os, NEED_FILE, "the VM's initrd", value_at_path(t, os, "initrd"));
+    (void)add_need(t, os, NEED_FILE, "the VM's device tree", value_at_path(t, os, "dtb"));
+    (void)add_need(t, os, NEED_FILE, "the VM's ACPI table", value_at_path(t, os, "acpi/table"));
+    (void)add_need(t, root, NEED_EMULATOR, "the VM's emulator", t->d->emulator);
 }
 
 /* Older nodes report no checksum of these files, so comparing contents would rule those nodes out. */
-static void add_data_file(struct taker *t, xmlNode *n, const char *what, const char *path)
+static void add_data_file(struct needs_collector *t, xmlNode *n, const char *what, const char *path)
 {
-    struct domain_need *need = path[0] == '/' ? add(t, n, NEED_FILE, what, path) : NULL;
+    struct domain_need *need = path[0] == '/' ? add_need(t, n, NEED_FILE, what, path) : NULL;
 
     if (need != NULL) {
         need->any_copy = true;
@@ -155,7 +156,7 @@ static void add_data_file(struct taker *t, xmlNode *n, const char *what, const c
 
 /* Returns the value of file= in a QEMU option's comma-separated list, or "". In that list, ",," stands for
  * a comma. */
-static const char *file_in(struct taker *t, const char *list)
+static const char *file_option_value(struct needs_collector *t, const char *list)
 {
     char part[PATH_MAX];
 
@@ -169,13 +170,13 @@ static const char *file_in(struct taker *t, const char *list)
         part[len] = '\0';
         list += *list == ',';
         if (strncmp(part, "file=", 5) == 0) {
-            return keep(t, part + 5);
+            return intern_string(t, part + 5);
         }
     }
     return "";
 }
 
-static void take_qemu_files(struct taker *t, xmlNode *commandline)
+static void add_qemu_file_needs(struct needs_collector *t, xmlNode *commandline)
 {
     static const struct {
         const char *option, *what;
@@ -187,14 +188,14 @@ static void take_qemu_files(struct taker *t, xmlNode *commandline)
     const char *option = "";
 
     for (xmlNode *n = xmlFirstElementChild(commandline); n != NULL; n = xmlNextElementSibling(n)) {
-        const char *argument = value(t, n, "@value");
+        const char *argument = value_at_path(t, n, "@value");
 
         if (!xmlStrEqual(n->name, X("arg"))) {
             continue;
         }
         for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
             if (strcmp(option, options[i].option) == 0) {
-                add_data_file(t, n, options[i].what, file_in(t, argument));
+                add_data_file(t, n, options[i].what, file_option_value(t, argument));
             }
         }
         option = argument + (strncmp(argument, "--", 2) == 0);
@@ -202,17 +203,17 @@ static void take_qemu_files(struct taker *t, xmlNode *commandline)
 }
 
 /* Adds the files that the firmware passes to the guest, such as an Ignition configuration. */
-static void take_data_files(struct taker *t)
+static void add_data_file_needs(struct needs_collector *t)
 {
     xmlNode *root = xmlDocGetRootElement(t->d->tree);
 
     for (xmlNode *n = xmlFirstElementChild(root); n != NULL; n = xmlNextElementSibling(n)) {
         if (xmlStrEqual(n->name, X("commandline"))) {
-            take_qemu_files(t, n);
+            add_qemu_file_needs(t, n);
         } else if (xmlStrEqual(n->name, X("sysinfo"))) {
             for (xmlNode *entry = xmlFirstElementChild(n); entry != NULL;
                  entry = xmlNextElementSibling(entry)) {
-                add_data_file(t, entry, "the VM's fw_cfg file", value(t, entry, "@file"));
+                add_data_file(t, entry, "the VM's fw_cfg file", value_at_path(t, entry, "@file"));
             }
         }
     }
@@ -256,7 +257,7 @@ static const struct row {
     {"", "", "rom@file", NEED_FILE, "the VM's device ROM", NULL},
 };
 
-static bool is_line(const char *device)
+static bool is_char_device(const char *device)
 {
     static const char *const lines[] = {"serial", "parallel", "console",   "channel",
                                         "rng",    "redirdev", "smartcard", NULL};
@@ -268,7 +269,7 @@ static bool is_line(const char *device)
     return lines[i] != NULL;
 }
 
-static void take_rows(struct taker *t, xmlNode *n, const char *type)
+static void add_needs_from_table(struct needs_collector *t, xmlNode *n, const char *type)
 {
     const char *device = (const char *)n->name;
 
@@ -277,13 +278,13 @@ static void take_rows(struct taker *t, xmlNode *n, const char *type)
         const char *name;
 
         if ((r->device[0] != '\0' ? strcmp(r->device, device) != 0
-                                  : !is_line(device) && strcmp(r->at, "rom@file") != 0) ||
+                                  : !is_char_device(device) && strcmp(r->at, "rom@file") != 0) ||
             (r->type[0] != '\0' && strcmp(r->type, type) != 0)) {
             continue;
         }
-        name = value(t, n, r->at);
+        name = value_at_path(t, n, r->at);
         if (name[0] == '/' || (r->kind != NEED_PATH && r->kind != NEED_PARENT && name[0] != '\0')) {
-            (void)add(t, n, r->kind, r->what, name);
+            (void)add_need(t, n, r->kind, r->what, name);
             t->out->fixed = t->out->fixed != NULL ? t->out->fixed : r->fixed;
         }
     }
@@ -291,18 +292,19 @@ static void take_rows(struct taker *t, xmlNode *n, const char *type)
 
 /* Adds the UNIX socket of a character device. QEMU either creates the socket or connects to an existing
  * one. */
-static void take_socket(struct taker *t, xmlNode *n)
+static void add_socket_need(struct needs_collector *t, xmlNode *n)
 {
-    const char *mode = value(t, n, "source@mode"), *path = value(t, n, "source@path");
+    const char *mode = value_at_path(t, n, "source@mode"), *path = value_at_path(t, n, "source@path");
 
-    if (is_line((const char *)n->name) && path[0] == '/' && strcmp(value(t, n, "@type"), "unix") == 0) {
-        (void)add(t, n, strcmp(mode, "connect") == 0 ? NEED_PATH : NEED_PARENT,
-                  "the VM's character device socket", path);
+    if (is_char_device((const char *)n->name) && path[0] == '/' &&
+        strcmp(value_at_path(t, n, "@type"), "unix") == 0) {
+        (void)add_need(t, n, strcmp(mode, "connect") == 0 ? NEED_PATH : NEED_PARENT,
+                       "the VM's character device socket", path);
     }
 }
 
 /* Adds a listen address, unless it is a wildcard or loopback address, which every host has. */
-static void take_address(struct taker *t, xmlNode *n, const char *address)
+static void add_address_need(struct needs_collector *t, xmlNode *n, const char *address)
 {
     static const char *const any[] = {"", "0.0.0.0", "127.0.0.1", "::", "::1", "localhost"};
 
@@ -311,29 +313,29 @@ static void take_address(struct taker *t, xmlNode *n, const char *address)
             return;
         }
     }
-    (void)add(t, n, NEED_ADDRESS, "the VM's display listen address", address);
+    (void)add_need(t, n, NEED_ADDRESS, "the VM's display listen address", address);
 }
 
-static void take_graphics(struct taker *t, xmlNode *n)
+static void add_graphics_needs(struct needs_collector *t, xmlNode *n)
 {
     bool listed = false;
 
     for (xmlNode *l = n->children; l != NULL; l = l->next) {
         if (l->type == XML_ELEMENT_NODE && xmlStrEqual(l->name, X("listen"))) {
             listed = true;
-            if (strcmp(value(t, l, "@type"), "address") == 0) {
-                take_address(t, n, value(t, l, "@address"));
-            } else if (strcmp(value(t, l, "@type"), "socket") == 0) {
-                (void)add(t, n, NEED_PARENT, "the VM's display socket", value(t, l, "@socket"));
+            if (strcmp(value_at_path(t, l, "@type"), "address") == 0) {
+                add_address_need(t, n, value_at_path(t, l, "@address"));
+            } else if (strcmp(value_at_path(t, l, "@type"), "socket") == 0) {
+                (void)add_need(t, n, NEED_PARENT, "the VM's display socket", value_at_path(t, l, "@socket"));
             }
         }
     }
     if (!listed) {
-        take_address(t, n, value(t, n, "@listen"));
+        add_address_need(t, n, value_at_path(t, n, "@listen"));
     }
 }
 
-static void take_pci(struct taker *t, xmlNode *n)
+static void add_pci_need(struct needs_collector *t, xmlNode *n)
 {
     static const char *const parts[] = {"source/address@domain", "source/address@bus", "source/address@slot",
                                         "source/address@function"};
@@ -341,57 +343,58 @@ static void take_pci(struct taker *t, xmlNode *n)
     char name[32];
 
     for (int i = 0; i < 4; i++) {
-        v[i] = strtoul(value(t, n, parts[i]), NULL, 0);
+        v[i] = strtoul(value_at_path(t, n, parts[i]), NULL, 0);
     }
     (void)snprintf(name, sizeof name, "%04lx:%02lx:%02lx.%lx", v[0] & 0xffffffff, v[1] & 0xff, v[2] & 0x1f,
                    v[3] & 7);
-    (void)add(t, n, NEED_PCI, "the VM's PCI device", keep(t, name));
+    (void)add_need(t, n, NEED_PCI, "the VM's PCI device", intern_string(t, name));
     t->out->fixed = t->out->fixed != NULL ? t->out->fixed : FIXED_DEVICE;
 }
 
 /* A USB device that is named by its bus address cannot be checked, because the address changes whenever it
  * is plugged in again. */
-static void take_usb(struct taker *t, xmlNode *n)
+static void add_usb_need(struct needs_collector *t, xmlNode *n)
 {
-    const char *vendor = value(t, n, "source/vendor@id"), *product = value(t, n, "source/product@id");
+    const char *vendor = value_at_path(t, n, "source/vendor@id"),
+               *product = value_at_path(t, n, "source/product@id");
     struct domain_need *need;
     char name[32];
 
     if (vendor[0] == '\0') {
-        (void)add(t, n, NEED_OTHER, "the VM's USB device with the bus address",
-                  value(t, n, "source/address@device"));
+        (void)add_need(t, n, NEED_OTHER, "the VM's USB device with the bus address",
+                       value_at_path(t, n, "source/address@device"));
         return;
     }
     (void)snprintf(name, sizeof name, "%04lx:%04lx", strtoul(vendor, NULL, 0) & 0xffff,
                    strtoul(product, NULL, 0) & 0xffff);
-    need = add(t, n, NEED_USB, "the VM's USB device", keep(t, name));
+    need = add_need(t, n, NEED_USB, "the VM's USB device", intern_string(t, name));
     if (need != NULL) {
-        need->optional = strcmp(value(t, n, "source@startupPolicy"), "optional") == 0;
+        need->optional = strcmp(value_at_path(t, n, "source@startupPolicy"), "optional") == 0;
     }
 }
 
-static void take_device(struct taker *t, xmlNode *n)
+static void add_device_needs(struct needs_collector *t, xmlNode *n)
 {
-    const char *type = value(t, n, "@type");
+    const char *type = value_at_path(t, n, "@type");
 
     if (xmlStrEqual(n->name, X("smartcard"))) {
-        type = value(t, n, "@mode");
+        type = value_at_path(t, n, "@mode");
     }
-    take_rows(t, n, type);
-    take_socket(t, n);
+    add_needs_from_table(t, n, type);
+    add_socket_need(t, n);
     if (xmlStrEqual(n->name, X("graphics"))) {
-        take_graphics(t, n);
+        add_graphics_needs(t, n);
     } else if (xmlStrEqual(n->name, X("hostdev")) && strcmp(type, "usb") == 0) {
-        take_usb(t, n);
+        add_usb_need(t, n);
     } else if ((xmlStrEqual(n->name, X("hostdev")) && strcmp(type, "pci") == 0) ||
                (xmlStrEqual(n->name, X("interface")) && strcmp(type, "hostdev") == 0)) {
-        take_pci(t, n);
+        add_pci_need(t, n);
     }
 }
 
 int domain_needs(const struct domain *d, struct domain_needs *out)
 {
-    struct taker t = {d, out, false};
+    struct needs_collector t = {d, out, false};
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", d->tidy);
 
     *out = (struct domain_needs){.n = 0};
@@ -400,13 +403,13 @@ int domain_needs(const struct domain *d, struct domain_needs *out)
     for (size_t i = 0; i < d->n_disks && out->fixed == NULL; i++) { /* G2 */
         out->fixed = d->disks[i].reservations ? FIXED_RESERVATIONS : NULL;
     }
-    take_disks(&t);
-    take_qemu_disks(&t);
-    take_os(&t);
-    take_data_files(&t);
+    add_disk_needs(&t);
+    add_qemu_disk_needs(&t);
+    add_os_needs(&t);
+    add_data_file_needs(&t);
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
         if (n->type == XML_ELEMENT_NODE && !(d->tidy && n->ns != NULL)) {
-            take_device(&t, n);
+            add_device_needs(&t, n);
         }
     }
     return t.failed ? RC_NO_MEMORY : RC_OK;
@@ -433,7 +436,7 @@ bool need_is_packaged(const char *path)
     return false;
 }
 
-static bool is_below(const char *path, const char *folder)
+static bool is_inside_dir(const char *path, const char *folder)
 {
     size_t n = strlen(folder);
 
@@ -441,7 +444,7 @@ static bool is_below(const char *path, const char *folder)
 }
 
 /* Returns advice on how to make the dependency available on every host. */
-static const char *remedy(const struct domain_need *need)
+static const char *remedy_for_need(const struct domain_need *need)
 {
     if (need->kind == NEED_IMAGE || need->kind == NEED_FILE) {
         return "put it on a volume, or put an identical file on each host";
@@ -453,21 +456,22 @@ static const char *remedy(const struct domain_need *need)
                                       : "provide this resource on every host that should run the VM";
 }
 
-static void tell_unmovable(const char *why, struct buf *said)
+static void report_unmovable(const char *why, struct buf *said)
 {
-    adapt_say(said,
-              "the VM cannot be live-migrated or saved because %s; 'node drain' leaves the VM on its node "
-              "unless you add --blocked shutdown, which restarts it elsewhere",
-              why);
+    adapt_report_change(
+        said,
+        "the VM cannot be live-migrated or saved because %s; 'node drain' leaves the VM on its node "
+        "unless you add --blocked shutdown, which restarts it elsewhere",
+        why);
 }
 
 static bool is_on_cluster_volume(const struct domain_need *need, const struct admission *in)
 {
     char adapted[1024];
 
-    return is_below(need->name, in->volume_dir) ||
-           adapt_path(need->name, in->volume_dir, in->volume, in->volumes, adapted) ||
-           adapt_device(need->name, in->volume, in->volumes) != NULL;
+    return is_inside_dir(need->name, in->volume_dir) ||
+           adapt_path_on_volume(need->name, in->volume_dir, in->volume, in->volumes, adapted) ||
+           adapt_volume_of_device(need->name, in->volume, in->volumes) != NULL;
 }
 
 static bool is_reported_as_local(const struct domain_need *need)
@@ -479,7 +483,7 @@ static bool is_reported_as_local(const struct domain_need *need)
     return need->kind != NEED_IMAGE || !need->optional;
 }
 
-void domain_tell_needs(const struct domain_needs *n, const struct admission *in, struct buf *said)
+void domain_report_needs(const struct domain_needs *n, const struct admission *in, struct buf *said)
 {
     for (size_t i = 0; i < n->n; i++) {
         const struct domain_need *need = &n->v[i];
@@ -494,15 +498,15 @@ void domain_tell_needs(const struct domain_needs *n, const struct admission *in,
                 ? "%s '%.600s' is local to the host, but optional; the VM can also start on hosts that do "
                   "not have it"
                 : "%s '%.600s' is local to the host; the VM can run only on hosts that have it (%s)",
-            need->what, need->name, remedy(need));
+            need->what, need->name, remedy_for_need(need));
         xml_printable(line);
         buf_raw(said, line, strlen(line));
         buf_raw(said, "\n", 1);
     }
     if (n->fixed != NULL) {
-        tell_unmovable(n->fixed, said);
+        report_unmovable(n->fixed, said);
     }
     if (n->blocker != NULL) {
-        tell_unmovable(n->blocker, said);
+        report_unmovable(n->blocker, said);
     }
 }

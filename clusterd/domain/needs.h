@@ -59,6 +59,6 @@ bool need_is_packaged(const char *path);
 
 /* Appends a line, with a remedy, for each dependency that restricts the VM to certain hosts. Files on
  * volumes do not. */
-void domain_tell_needs(const struct domain_needs *n, const struct admission *in, struct buf *said);
+void domain_report_needs(const struct domain_needs *n, const struct admission *in, struct buf *said);
 
 #endif

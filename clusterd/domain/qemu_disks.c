@@ -24,7 +24,7 @@ struct property {
     bool nested; /* belongs to a lower block layer, such as file.filename */
 };
 
-static void take_property(struct qemu_disk *k, const struct property *p, bool drive)
+static void apply_disk_property(struct qemu_disk *k, const struct property *p, bool drive)
 {
     bool driver = strcmp(p->key, "driver") == 0;
 
@@ -83,7 +83,7 @@ static void read_pairs(struct qemu_disk *k, const char *at, bool drive)
             p.nested = true;
             memmove(p.key, dot + 1, strlen(dot));
         }
-        take_property(k, &p, drive);
+        apply_disk_property(k, &p, drive);
     }
 }
 
@@ -116,7 +116,7 @@ static void read_json(struct qemu_disk *k, const char *at)
         if (*at == ':') {
             at = copy_scalar(at + 1 + strspn(at + 1, BLANKS), p.value, sizeof p.value);
             p.nested = depth > 1;
-            take_property(k, &p, false);
+            apply_disk_property(k, &p, false);
         }
     }
 }

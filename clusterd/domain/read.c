@@ -22,13 +22,13 @@ struct reader {
 
 /* ---- reading elements and attributes ---- */
 
-static xmlNode *child(const struct reader *r, const xmlNode *parent, const char *name)
+static xmlNode *find_child(const struct reader *r, const xmlNode *parent, const char *name)
 {
     return xml_child(parent, name, r->tidy);
 }
 
 /* Stores a libxml2 string in the domain's dictionary, and frees the original. NULL becomes "". */
-static const char *keep(struct reader *r, xmlChar *text)
+static const char *intern_string(struct reader *r, xmlChar *text)
 {
     const char *from = text ? (const char *)text : "";
     const xmlChar *kept;
@@ -45,21 +45,21 @@ static const char *keep(struct reader *r, xmlChar *text)
     return kept ? (const char *)kept : "";
 }
 
-static const char *attribute(struct reader *r, const xmlNode *n, const char *name)
+static const char *read_attribute(struct reader *r, const xmlNode *n, const char *name)
 {
-    return keep(r, n ? xmlGetNoNsProp(n, X(name)) : NULL);
+    return intern_string(r, n ? xmlGetNoNsProp(n, X(name)) : NULL);
 }
 
-static const char *content(struct reader *r, const xmlNode *n)
+static const char *read_content(struct reader *r, const xmlNode *n)
 {
-    return keep(r, n ? xmlNodeGetContent(n) : NULL);
+    return intern_string(r, n ? xmlNodeGetContent(n) : NULL);
 }
 
-static struct domain_text element(struct reader *r, const xmlNode *parent, const char *name)
+static struct domain_text read_text_element(struct reader *r, const xmlNode *parent, const char *name)
 {
-    xmlNode *n = child(r, parent, name);
+    xmlNode *n = find_child(r, parent, name);
 
-    return (struct domain_text){n, content(r, n)};
+    return (struct domain_text){n, read_content(r, n)};
 }
 
 /* Returns the element and its contents as XML text. */
@@ -69,7 +69,7 @@ static const char *as_xml(struct reader *r, const xmlNode *n)
     const char *text = "";
 
     if (b != NULL && xmlNodeDump(b, n->doc, (xmlNode *)(size_t)n, 0, 0) > 0) {
-        text = keep(r, xmlBufferDetach(b));
+        text = intern_string(r, xmlBufferDetach(b));
     } else if (n != NULL) {
         r->failed = true;
     }
@@ -78,7 +78,7 @@ static const char *as_xml(struct reader *r, const xmlNode *n)
 }
 
 /* Grows an array of n items to hold one more. Returns the array, or NULL if out of memory. */
-static void *room(struct reader *r, void *items, size_t n, size_t size)
+static void *grow_array(struct reader *r, void *items, size_t n, size_t size)
 {
     void *more = (n & (n - 1)) != 0 ? items : realloc(items, (n > 0 ? 2 * n : 1) * size);
 
@@ -94,7 +94,7 @@ static const char *source_of(struct reader *r, const xmlNode *source)
 
     for (size_t i = 0; source != NULL && i < sizeof names / sizeof *names; i++) {
         if (xmlHasProp(source, X(names[i])) != NULL) {
-            return attribute(r, source, names[i]);
+            return read_attribute(r, source, names[i]);
         }
     }
     return "";
@@ -102,53 +102,55 @@ static const char *source_of(struct reader *r, const xmlNode *source)
 
 /* Returns a network disk's name in the format of net_disk.h, or "" if it has none. A UNIX socket is not a
  * server that other hosts can reach. */
-static const char *at_server(struct reader *r, const xmlNode *source)
+static const char *network_disk_name(struct reader *r, const xmlNode *source)
 {
-    const xmlNode *host = child(r, source, "host");
-    const char *protocol = attribute(r, source, "protocol"), *name = attribute(r, source, "name");
+    const xmlNode *host = find_child(r, source, "host");
+    const char *protocol = read_attribute(r, source, "protocol"), *name = read_attribute(r, source, "name");
     bool lun = strcmp(protocol, "iscsi") != 0 || strchr(name, '/') != NULL;
     char whole[NET_DISK_SIZE], text[NET_DISK_SIZE];
 
     if (snprintf(whole, sizeof whole, "%s%s", name, lun ? "" : "/0") >= (int)sizeof whole ||
-        !net_disk_text(protocol, attribute(r, host, "name"), attribute(r, host, "port"), whole, text)) {
+        !net_disk_format(protocol, read_attribute(r, host, "name"), read_attribute(r, host, "port"), whole,
+                         text)) {
         return "";
     }
-    return keep(r, xmlStrdup(X(text)));
+    return intern_string(r, xmlStrdup(X(text)));
 }
 
 static struct domain_disk read_image(struct reader *r, xmlNode *n, const char *target, unsigned below)
 {
-    const xmlNode *driver = child(r, n, "driver");
+    const xmlNode *driver = find_child(r, n, "driver");
     struct domain_disk k = {
-        .node = n, .source_node = child(r, n, "source"), .target = target, .below = below};
+        .node = n, .source_node = find_child(r, n, "source"), .target = target, .below = below};
 
-    k.device = attribute(r, n, "device");
-    k.type = attribute(r, n, "type");
-    k.file = attribute(r, k.source_node, "file");
-    k.dev = attribute(r, k.source_node, "dev");
-    k.source = strcmp(k.type, "network") == 0 ? at_server(r, k.source_node) : source_of(r, k.source_node);
-    k.format = attribute(r, driver, "type");
-    k.cache = attribute(r, driver, "cache");
-    k.writable = below == 0 && child(r, n, "readonly") == NULL && strcmp(k.device, "cdrom") != 0;
-    k.shareable = child(r, n, "shareable") != NULL;
-    k.reservations = child(r, child(r, n, "source"), "reservations") != NULL;
-    k.transient = child(r, n, "transient") != NULL;
+    k.device = read_attribute(r, n, "device");
+    k.type = read_attribute(r, n, "type");
+    k.file = read_attribute(r, k.source_node, "file");
+    k.dev = read_attribute(r, k.source_node, "dev");
+    k.source =
+        strcmp(k.type, "network") == 0 ? network_disk_name(r, k.source_node) : source_of(r, k.source_node);
+    k.format = read_attribute(r, driver, "type");
+    k.cache = read_attribute(r, driver, "cache");
+    k.writable = below == 0 && find_child(r, n, "readonly") == NULL && strcmp(k.device, "cdrom") != 0;
+    k.shareable = find_child(r, n, "shareable") != NULL;
+    k.reservations = find_child(r, find_child(r, n, "source"), "reservations") != NULL;
+    k.transient = find_child(r, n, "transient") != NULL;
     return k;
 }
 
 static void read_disk(struct reader *r, xmlNode *disk)
 {
-    const char *target = attribute(r, child(r, disk, "target"), "dev");
+    const char *target = read_attribute(r, find_child(r, disk, "target"), "dev");
     unsigned below = 0;
 
     /* The XML lists backing files if it is from a running domain, or if the owner wrote them. */
-    for (xmlNode *n = disk; n != NULL; n = child(r, n, "backingStore"), below++) {
+    for (xmlNode *n = disk; n != NULL; n = find_child(r, n, "backingStore"), below++) {
         struct domain_disk *all;
 
-        if (below > 0 && child(r, n, "source") == NULL) {
+        if (below > 0 && find_child(r, n, "source") == NULL) {
             continue;
         }
-        all = room(r, r->d->disks, r->d->n_disks, sizeof *all);
+        all = grow_array(r, r->d->disks, r->d->n_disks, sizeof *all);
         if (all == NULL) {
             return;
         }
@@ -161,15 +163,15 @@ static void read_disk(struct reader *r, xmlNode *disk)
 
 static const char *network_of(struct reader *r, const xmlNode *interface, const char *type)
 {
-    return attribute(r, child(r, interface, "source"), strcmp(type, "direct") == 0 ? "dev" : type);
+    return read_attribute(r, find_child(r, interface, "source"), strcmp(type, "direct") == 0 ? "dev" : type);
 }
 
 static void read_device(struct reader *r, xmlNode *n)
 {
     bool tpm = strcmp((const char *)n->name, "tpm") == 0;
-    const xmlNode *backend = tpm ? child(r, n, "backend") : n;
+    const xmlNode *backend = tpm ? find_child(r, n, "backend") : n;
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it overlooks that domain_fini() leaves an empty struct. */
-    struct domain_device *all = room(r, r->d->devices, r->d->n_devices, sizeof *all), *dev;
+    struct domain_device *all = grow_array(r, r->d->devices, r->d->n_devices, sizeof *all), *dev;
 
     if (all == NULL) {
         return;
@@ -177,17 +179,17 @@ static void read_device(struct reader *r, xmlNode *n)
     r->d->devices = all;
     dev = &all[r->d->n_devices++];
     *dev = (struct domain_device){.node = n, .kind = (const char *)n->name};
-    dev->type = attribute(r, backend, "type");
+    dev->type = read_attribute(r, backend, "type");
     dev->source = strcmp(dev->kind, "interface") == 0 ? network_of(r, n, dev->type)
-                  : tpm                               ? attribute(r, child(r, backend, "source"), "path")
-                                                      : "";
-    dev->managed = attribute(r, n, "managed");
-    dev->kept = attribute(r, backend, "persistent_state");
+                  : tpm ? read_attribute(r, find_child(r, backend, "source"), "path")
+                        : "";
+    dev->managed = read_attribute(r, n, "managed");
+    dev->kept = read_attribute(r, backend, "persistent_state");
 }
 
 static void read_devices(struct reader *r, const xmlNode *devices)
 {
-    r->d->emulator = content(r, child(r, devices, "emulator"));
+    r->d->emulator = read_content(r, find_child(r, devices, "emulator"));
     for (xmlNode *n = devices ? devices->children : NULL; n != NULL && !r->failed; n = n->next) {
         if (n->type != XML_ELEMENT_NODE || (r->tidy && n->ns != NULL)) {
             continue;
@@ -205,14 +207,15 @@ static void read_devices(struct reader *r, const xmlNode *devices)
 
 /* Returns true if raw QEMU arguments (<qemu:commandline>) could force image sharing or disable image
  * locking (S8). */
-static bool unlocks(struct reader *r, const xmlNode *root)
+static bool disables_image_locks(struct reader *r, const xmlNode *root)
 {
     static const char *const words[] = {"force-share", "share-rw", "locking"};
     const xmlNode *commandline = xml_child(root, "commandline", false);
 
     for (const xmlNode *n = commandline ? commandline->children : NULL; n != NULL; n = n->next) {
-        const char *value =
-            n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, X("arg")) ? attribute(r, n, "value") : "";
+        const char *value = n->type == XML_ELEMENT_NODE && xmlStrEqual(n->name, X("arg"))
+                                ? read_attribute(r, n, "value")
+                                : "";
 
         for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
             if (strstr(value, words[i]) != NULL) {
@@ -225,14 +228,14 @@ static bool unlocks(struct reader *r, const xmlNode *root)
 
 static void read_os(struct reader *r, xmlNode *os)
 {
-    const xmlNode *loader = child(r, os, "loader");
-    struct domain_text nvram = element(r, os, "nvram");
+    const xmlNode *loader = find_child(r, os, "loader");
+    struct domain_text nvram = read_text_element(r, os, "nvram");
 
     r->d->os = os;
-    r->d->arch = attribute(r, child(r, os, "type"), "arch");
-    r->d->firmware = attribute(r, os, "firmware");
-    r->d->loader_type = attribute(r, loader, "type");
-    r->d->stateless = attribute(r, loader, "stateless");
+    r->d->arch = read_attribute(r, find_child(r, os, "type"), "arch");
+    r->d->firmware = read_attribute(r, os, "firmware");
+    r->d->loader_type = read_attribute(r, loader, "type");
+    r->d->stateless = read_attribute(r, loader, "stateless");
     r->d->nvram_text = nvram.text;
     r->d->nvram = read_image(r, nvram.node, "", 0);
 }
@@ -247,20 +250,20 @@ int domain_read(struct domain *d, struct _xmlDoc *tree, bool tidy)
         return RC_NO_MEMORY;
     }
     d->root = (const char *)root->name;
-    d->type = attribute(&r, root, "type");
-    d->name = content(&r, child(&r, root, "name"));
-    d->uuid_text = element(&r, root, "uuid");
+    d->type = read_attribute(&r, root, "type");
+    d->name = read_content(&r, find_child(&r, root, "name"));
+    d->uuid_text = read_text_element(&r, root, "uuid");
     (void)domain_uuid(d->uuid_text.text, d->uuid);
     /* <memory> is the maximum; <currentMemory> is the balloon's size. */
-    d->memory = element(&r, root, child(&r, root, "memory") ? "memory" : "currentMemory");
-    d->memory_unit = attribute(&r, d->memory.node, "unit");
-    d->vcpu = element(&r, root, "vcpu");
-    cpu = child(&r, root, "cpu");
-    d->cpu = content(&r, child(&r, cpu, "model"));
+    d->memory = read_text_element(&r, root, find_child(&r, root, "memory") ? "memory" : "currentMemory");
+    d->memory_unit = read_attribute(&r, d->memory.node, "unit");
+    d->vcpu = read_text_element(&r, root, "vcpu");
+    cpu = find_child(&r, root, "cpu");
+    d->cpu = read_content(&r, find_child(&r, cpu, "model"));
     d->cpu_xml = as_xml(&r, cpu);
-    d->unlocked = unlocks(&r, root);
-    read_os(&r, child(&r, root, "os"));
-    read_devices(&r, child(&r, root, "devices"));
+    d->unlocked = disables_image_locks(&r, root);
+    read_os(&r, find_child(&r, root, "os"));
+    read_devices(&r, find_child(&r, root, "devices"));
     return r.failed ? RC_NO_MEMORY : RC_OK;
 }
 

@@ -76,7 +76,7 @@ char *rename_in_xml(const char *text, const char *const *names, size_t n, struct
         rename_attributes(&edit, at, names, n);
         rename_text(&edit, at, names, n);
     }
-    out = xml_edit_done(&edit);
+    out = xml_edit_apply(&edit);
     if (out == NULL) {
         (void)err_set(e, RC_NO_MEMORY, "out of memory");
     }

@@ -27,7 +27,7 @@ static const xmlNode *find_copy(const struct domain_disk *k, const char *const *
     return NULL;
 }
 
-static void become(struct xml_edit *edit, const struct domain_disk *k, const xmlNode *copy)
+static void point_disk_at_raw_copy(struct xml_edit *edit, const struct domain_disk *k, const xmlNode *copy)
 {
     const xmlNode *driver = xml_child(k->node, "driver", false);
     const xmlNode *below = xml_child(k->node, "backingStore", false),
@@ -69,10 +69,10 @@ char *rename_disks(const char *text, const char *const *names, size_t n, xmlNode
         const xmlNode *copy = find_copy(k, names, n, described);
 
         if (k->below == 0 && k->source_node != NULL && copy != NULL) {
-            become(&edit, k, copy);
+            point_disk_at_raw_copy(&edit, k, copy);
         }
     }
-    out = xml_edit_done(&edit);
+    out = xml_edit_apply(&edit);
     if (out == NULL) {
         (void)err_set(e, RC_NO_MEMORY, "out of memory");
     }

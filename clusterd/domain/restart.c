@@ -6,8 +6,8 @@
 
 #include "domain/xml_read.h"
 
-static void say(struct buf *why, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static void say(struct buf *why, const char *fmt, ...)
+static void append_reason(struct buf *why, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void append_reason(struct buf *why, const char *fmt, ...)
 {
     char text[512];
     va_list ap;
@@ -21,7 +21,7 @@ static void say(struct buf *why, const char *fmt, ...)
 }
 
 /* Returns true if the owner has accepted the cache mode that the running disk has. */
-static bool is_chosen(const struct domain *d, const struct domain_disk *now)
+static bool cache_mode_is_accepted(const struct domain *d, const struct domain_disk *now)
 {
     for (size_t i = 0; i < d->n_disks; i++) {
         if (d->disks[i].below == 0 && strcmp(d->disks[i].target, now->target) == 0) {
@@ -42,14 +42,15 @@ bool domain_needs_restart(const struct domain *d, const struct domain *now, stru
             continue;
         }
         if (k->shareable && !domain_shares(d, k->source)) {
-            say(why, "disk '%.60s' is marked <shareable/>, so QEMU does not lock its image", k->target);
+            append_reason(why, "disk '%.60s' is marked <shareable/>, so QEMU does not lock its image",
+                          k->target);
         }
-        if (!domain_bypasses_cache(k) && !is_chosen(d, k)) {
-            say(why, "disk '%.60s' uses the host's page cache", k->target);
+        if (!domain_bypasses_cache(k) && !cache_mode_is_accepted(d, k)) {
+            append_reason(why, "disk '%.60s' uses the host's page cache", k->target);
         }
     }
     if (now->unlocked) {
-        say(why, "the VM's QEMU process was started with locking of its disk images turned off");
+        append_reason(why, "the VM's QEMU process was started with locking of its disk images turned off");
     }
     return why->len > before;
 }

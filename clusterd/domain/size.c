@@ -37,7 +37,7 @@ static const struct {
     {"TiB", UINT64_C(1) << 40},
 };
 
-bool size_number(const char *text, uint64_t max, uint64_t *out)
+bool size_parse_number(const char *text, uint64_t max, uint64_t *out)
 {
     uint64_t v = 0;
 
@@ -56,7 +56,7 @@ bool size_number(const char *text, uint64_t max, uint64_t *out)
     return v > 0;
 }
 
-uint64_t size_unit(const char *unit)
+uint64_t size_unit_scale(const char *unit)
 {
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         if (strcasecmp(units[i].unit, unit) == 0) {
@@ -66,7 +66,7 @@ uint64_t size_unit(const char *unit)
     return 0;
 }
 
-bool size_memory(const char *text, uint64_t *mib)
+bool size_parse_memory(const char *text, uint64_t *mib)
 {
     uint64_t bytes;
 
@@ -91,7 +91,7 @@ static uint64_t number_of(const xmlNode *n, const char *attribute)
 static uint64_t mib_of(const xmlNode *n)
 {
     xmlChar *unit = n ? xmlGetNoNsProp(n, X("unit")) : NULL;
-    uint64_t scale = size_unit(unit ? (const char *)unit : "");
+    uint64_t scale = size_unit_scale(unit ? (const char *)unit : "");
 
     xmlFree(unit);
     return (number_of(n, NULL) * scale + MIB - 1) / MIB;
@@ -139,7 +139,7 @@ static void put_mib(xmlNode *n, uint64_t mib)
 }
 
 /* Returns the root's child element `name`. If it is missing, creates it after the element `before`. */
-static xmlNode *need_child(struct domain *d, const char *name, xmlNode *before)
+static xmlNode *get_or_create_child(struct domain *d, const char *name, xmlNode *before)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *n = xml_child(root, name, true);
 
@@ -151,7 +151,7 @@ static xmlNode *need_child(struct domain *d, const char *name, xmlNode *before)
 
 /* Sets *cell to the only NUMA cell, or NULL. Refuses a VM with several cells, because only its owner can
  * divide memory and vCPUs among them. */
-static int the_cell(const struct domain *d, xmlNode **cell, struct err *err)
+static int get_single_numa_cell(const struct domain *d, xmlNode **cell, struct err *err)
 {
     xmlNode *cpu = xml_child(xmlDocGetRootElement(d->tree), "cpu", true);
 
@@ -172,7 +172,7 @@ int domain_set_memory(struct domain *d, uint64_t mib, struct err *err)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *memory, *most = xml_child(root, "maxMemory", true), *cell;
     struct domain_size has = domain_size(d);
-    int rc = the_cell(d, &cell, err);
+    int rc = get_single_numa_cell(d, &cell, err);
 
     if (rc != 0) {
         return rc;
@@ -185,7 +185,7 @@ int domain_set_memory(struct domain *d, uint64_t mib, struct err *err)
                  d->name);
         return RC_REFUSED;
     }
-    memory = need_child(d, "memory", xml_child(root, "uuid", true));
+    memory = get_or_create_child(d, "memory", xml_child(root, "uuid", true));
     if (mib > has.memory_mib || has.current_mib == has.memory_mib) {
         put_mib(memory, mib);
         if (cell != NULL) {
@@ -196,7 +196,7 @@ int domain_set_memory(struct domain *d, uint64_t mib, struct err *err)
             put_mib(most, mib);
         }
     }
-    put_mib(need_child(d, "currentMemory", memory), mib);
+    put_mib(get_or_create_child(d, "currentMemory", memory), mib);
     return 0;
 }
 
@@ -225,7 +225,7 @@ static void fit_topology(xmlNode *topology, uint32_t cpus)
     put_number(topology, "cores", cpus / rest);
 }
 
-static void put_cpus(struct domain *d, uint32_t cpus, xmlNode *cell)
+static void update_cpu_layout(struct domain *d, uint32_t cpus, xmlNode *cell)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *each = xml_child(root, "vcpus", true);
     xmlNode *topology = xml_child(xml_child(root, "cpu", true), "topology", true);
@@ -248,19 +248,19 @@ int domain_set_cpus(struct domain *d, uint32_t cpus, struct err *err)
 {
     xmlNode *root = xmlDocGetRootElement(d->tree), *vcpu, *before, *cell;
     struct domain_size has = domain_size(d);
-    int rc = the_cell(d, &cell, err);
+    int rc = get_single_numa_cell(d, &cell, err);
 
     if (rc != 0) {
         return rc;
     }
     before = xml_child(root, "currentMemory", true);
-    vcpu = need_child(d, "vcpu", before ? before : xml_child(root, "memory", true));
+    vcpu = get_or_create_child(d, "vcpu", before ? before : xml_child(root, "memory", true));
     if (cpus <= has.cpus && has.current_cpus < has.cpus) {
         put_number(vcpu, "current", cpus);
     } else {
         (void)xmlUnsetProp(vcpu, X("current"));
         put_number(vcpu, NULL, cpus);
-        put_cpus(d, cpus, cell);
+        update_cpu_layout(d, cpus, cell);
     }
     return 0;
 }

@@ -60,7 +60,7 @@ static void warn_formats(struct domain_vm *vm)
 
         top = k->below == 0 ? k : top;
         if (image_blocks_migration(k) != NULL) {
-            adapt_say(
+            adapt_report_change(
                 &vm->adapted,
                 "warning: QEMU cannot migrate or save a VM with the image format of disk '%s'. Stop the "
                 "VM and convert the disk (qemu-img convert -p -O qcow2 %s %s.qcow2), then enter the "
@@ -95,7 +95,7 @@ static bool has_mac(const struct domain *d, size_t n, const char *mac)
 
 void domain_warn_mac(const char *vm, const char *mac, const char *other, struct buf *said)
 {
-    adapt_say(
+    adapt_report_change(
         said,
         "warning: VM '%s' also has the MAC address %s, so both VMs lose traffic if they run on the same "
         "network. To give this VM a new address, remove its <mac> element: clusterctl vm edit %s",
@@ -124,10 +124,11 @@ static void warn_macs(struct domain_vm *vm, const struct admission *in)
             continue;
         }
         if (has_mac(&vm->domain, i, mac)) {
-            adapt_say(&vm->adapted,
-                      "warning: two network cards of the VM have the MAC address %s. To get a new address, "
-                      "remove one <mac> element: clusterctl vm edit %s",
-                      mac, vm->name);
+            adapt_report_change(
+                &vm->adapted,
+                "warning: two network cards of the VM have the MAC address %s. To get a new address, "
+                "remove one <mac> element: clusterctl vm edit %s",
+                mac, vm->name);
         } else {
             warn_mac(vm, in, mac);
         }
@@ -139,12 +140,13 @@ static void warn_shared_disks(struct domain_vm *vm, const struct admission *in, 
 {
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(other, &k);) {
         char on_volume[ADMIT_PATH_SIZE];
-        const char *path =
-            adapt_path(k.path, in->volume_dir, in->volume, in->volumes, on_volume) ? on_volume : k.path;
+        const char *path = adapt_path_on_volume(k.path, in->volume_dir, in->volume, in->volumes, on_volume)
+                               ? on_volume
+                               : k.path;
 
         for (unsigned i = 0; i < vm->disks; i++) {
             if ((k.writable || vm->disk[i].writable) && strcmp(vm->disk[i].path, path) == 0) {
-                adapt_say(
+                adapt_report_change(
                     &vm->adapted,
                     "warning: VM '%s' also uses disk '%s', in <qemu:commandline>. Two VMs must not share "
                     "a writable image; give this VM its own copy",
@@ -173,7 +175,7 @@ static void warn_qemu_disks(struct domain_vm *vm, const struct admission *in)
 {
     for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(&vm->domain, &k);) {
         if (k.writable && k.path[0] != '\0') {
-            adapt_say(
+            adapt_report_change(
                 &vm->adapted,
                 "warning: disk '%.255s' is in <qemu:commandline>, so the cluster does not check its cache "
                 "mode, and storage migrations, backups and replicas omit it. Replace the QEMU arguments "

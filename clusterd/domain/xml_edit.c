@@ -11,13 +11,13 @@
 
 /* ---- locating the elements in the text ---- */
 
-static bool begins(const char *p, const char *end, const char *mark)
+static bool starts_with_markup(const char *p, const char *end, const char *mark)
 {
     return (size_t)(end - p) >= strlen(mark) && memcmp(p, mark, strlen(mark)) == 0;
 }
 
 /* Returns the position after the next occurrence of `mark`, or NULL. */
-static const char *behind(const char *p, const char *end, const char *mark)
+static const char *skip_past(const char *p, const char *end, const char *mark)
 {
     const char *found = memmem(p, (size_t)(end - p), mark, strlen(mark));
 
@@ -26,7 +26,7 @@ static const char *behind(const char *p, const char *end, const char *mark)
 
 /* Returns the position after a tag, whose attribute values may contain '>'. Returns NULL if the tag is
  * unterminated. */
-static const char *behind_tag(const char *p, const char *end)
+static const char *skip_tag(const char *p, const char *end)
 {
     char quote = '\0';
 
@@ -42,31 +42,31 @@ static const char *behind_tag(const char *p, const char *end)
     return NULL;
 }
 
-const char *xml_behind_markup(const char *p, const char *end, unsigned *depth)
+const char *xml_skip_markup(const char *p, const char *end, unsigned *depth)
 {
-    if (begins(p, end, "<!--")) {
-        return behind(p + 4, end, "-->");
+    if (starts_with_markup(p, end, "<!--")) {
+        return skip_past(p + 4, end, "-->");
     }
-    if (begins(p, end, "<![CDATA[")) {
-        return behind(p, end, "]]>");
+    if (starts_with_markup(p, end, "<![CDATA[")) {
+        return skip_past(p, end, "]]>");
     }
-    if (begins(p, end, "<?")) {
-        return behind(p, end, "?>");
+    if (starts_with_markup(p, end, "<?")) {
+        return skip_past(p, end, "?>");
     }
-    if (begins(p, end, "<!")) {
+    if (starts_with_markup(p, end, "<!")) {
         return NULL;
     }
-    if (begins(p, end, "</")) {
+    if (starts_with_markup(p, end, "</")) {
         *depth -= *depth > 0;
-        return behind(p, end, ">");
+        return skip_past(p, end, ">");
     }
-    p = behind_tag(p, end);
+    p = skip_tag(p, end);
     *depth += p != NULL && p[-2] != '/';
     return p;
 }
 
 /* Grows an array of n items to hold one more. Returns the array, or NULL if out of memory. */
-static void *room(struct xml_edit *e, void *items, size_t n, size_t size)
+static void *grow_array(struct xml_edit *e, void *items, size_t n, size_t size)
 {
     void *more = (n & (n - 1)) != 0 ? items : realloc(items, (n > 0 ? 2 * n : 1) * size);
 
@@ -76,7 +76,7 @@ static void *room(struct xml_edit *e, void *items, size_t n, size_t size)
 
 static void add_place(struct xml_edit *e, size_t begin, size_t inner)
 {
-    struct xml_place *all = room(e, e->place, e->places, sizeof *all);
+    struct xml_place *all = grow_array(e, e->place, e->places, sizeof *all);
 
     if (all != NULL) {
         e->place = all;
@@ -105,12 +105,12 @@ void xml_edit_init(struct xml_edit *e, const char *text, size_t len)
     *e = (struct xml_edit){.text = text, .len = len};
     for (; p != NULL && !e->failed; p = memchr(next, '<', (size_t)(end - next))) {
         was = depth;
-        next = xml_behind_markup(p, end, &depth);
+        next = xml_skip_markup(p, end, &depth);
         if (next == NULL) {
             e->failed = true;
             return;
         }
-        if (begins(p, end, "</")) {
+        if (starts_with_markup(p, end, "</")) {
             end_place(e, (size_t)(p - text), (size_t)(next - text));
         } else if (p[1] != '!' && p[1] != '?') {
             add_place(e, (size_t)(p - text), (size_t)(next - text));
@@ -132,7 +132,7 @@ void xml_edit_fini(struct xml_edit *e)
 }
 
 /* Returns the next element in document order, or NULL. */
-static const xmlNode *following(const xmlNode *n)
+static const xmlNode *next_element(const xmlNode *n)
 {
     const xmlNode *next = n->type == XML_ELEMENT_NODE ? n->children : NULL;
 
@@ -141,7 +141,7 @@ static const xmlNode *following(const xmlNode *n)
         n = n->parent;
         n = n != NULL && n->type == XML_ELEMENT_NODE ? n : NULL;
     }
-    return next == NULL || next->type == XML_ELEMENT_NODE ? next : following(next);
+    return next == NULL || next->type == XML_ELEMENT_NODE ? next : next_element(next);
 }
 
 /* Returns the element's position in the text. If the tree does not match the text, returns NULL and sets
@@ -150,7 +150,7 @@ static const struct xml_place *place_of(struct xml_edit *e, const xmlNode *eleme
 {
     size_t i = 0;
 
-    for (const xmlNode *n = xmlDocGetRootElement(element->doc); n != NULL; n = following(n), i++) {
+    for (const xmlNode *n = xmlDocGetRootElement(element->doc); n != NULL; n = next_element(n), i++) {
         if (n == element && i < e->places) {
             return &e->place[i];
         }
@@ -161,7 +161,7 @@ static const struct xml_place *place_of(struct xml_edit *e, const xmlNode *eleme
 
 /* ---- writing elements in libvirt's style ---- */
 
-static void put(struct buf *b, const char *text)
+static void append_string(struct buf *b, const char *text)
 {
     buf_raw(b, text, strlen(text));
 }
@@ -179,7 +179,7 @@ static void put_escaped(struct buf *b, const char *text)
         }
         if (strchr("<>&'\"", c) != NULL || c > '~' || (c < ' ' && c != '\n')) {
             (void)snprintf(number, sizeof number, "&#%d;", c);
-            put(b, c == '<' ? "&lt;" : c == '>' ? "&gt;" : c == '&' ? "&amp;" : number);
+            append_string(b, c == '<' ? "&lt;" : c == '>' ? "&gt;" : c == '&' ? "&amp;" : number);
         } else {
             buf_raw(b, text, 1);
         }
@@ -189,17 +189,17 @@ static void put_escaped(struct buf *b, const char *text)
 
 static void put_attribute(struct buf *b, const char *name, const char *value)
 {
-    put(b, " ");
-    put(b, name);
-    put(b, "='");
+    append_string(b, " ");
+    append_string(b, name);
+    append_string(b, "='");
     put_escaped(b, value);
-    put(b, "'");
+    append_string(b, "'");
 }
 
 static void put_element(struct buf *b, const xmlNode *n, unsigned depth)
 {
-    put(b, "<");
-    put(b, (const char *)n->name);
+    append_string(b, "<");
+    append_string(b, (const char *)n->name);
     for (const xmlAttr *a = n->properties; a != NULL; a = a->next) {
         xmlChar *value = xmlNodeListGetString(n->doc, a->children, 1);
 
@@ -207,10 +207,10 @@ static void put_element(struct buf *b, const xmlNode *n, unsigned depth)
         xmlFree(value);
     }
     if (n->children == NULL || depth == 0) {
-        put(b, "/>");
+        append_string(b, "/>");
         return;
     }
-    put(b, ">");
+    append_string(b, ">");
     for (const xmlNode *c = n->children; c != NULL; c = c->next) {
         if (c->type == XML_ELEMENT_NODE) {
             put_element(b, c, depth - 1);
@@ -218,18 +218,18 @@ static void put_element(struct buf *b, const xmlNode *n, unsigned depth)
             put_escaped(b, c->content ? (const char *)c->content : "");
         }
     }
-    put(b, "</");
-    put(b, (const char *)n->name);
-    put(b, ">");
+    append_string(b, "</");
+    append_string(b, (const char *)n->name);
+    append_string(b, ">");
 }
 
 /* ---- queuing and applying edits ---- */
 
 /* Queues a replacement of the text at [from, to), and returns the buffer for the new text. If out of
  * memory, returns NULL and sets e->failed. */
-static struct buf *change(struct xml_edit *e, size_t from, size_t to)
+static struct buf *queue_replacement(struct xml_edit *e, size_t from, size_t to)
 {
-    struct xml_change *all = room(e, e->change, e->changes, sizeof *all);
+    struct xml_change *all = grow_array(e, e->change, e->changes, sizeof *all);
     size_t i = e->changes;
 
     if (all == NULL) {
@@ -249,7 +249,7 @@ static struct buf *change(struct xml_edit *e, size_t from, size_t to)
 void xml_edit_replace(struct xml_edit *e, const xmlNode *element, const xmlNode *with)
 {
     const struct xml_place *at = place_of(e, element);
-    struct buf *b = at ? change(e, at->begin, at->end) : NULL;
+    struct buf *b = at ? queue_replacement(e, at->begin, at->end) : NULL;
 
     if (b != NULL) {
         put_element(b, with, DEPTH_MAX);
@@ -257,7 +257,7 @@ void xml_edit_replace(struct xml_edit *e, const xmlNode *element, const xmlNode 
 }
 
 /* Returns the offset at which the white space before `at` begins. */
-static size_t before_blanks(const struct xml_edit *e, size_t at)
+static size_t whitespace_start(const struct xml_edit *e, size_t at)
 {
     while (at > 0 && strchr(BLANKS, e->text[at - 1]) != NULL) {
         at--;
@@ -270,7 +270,7 @@ void xml_edit_remove(struct xml_edit *e, const xmlNode *element)
     const struct xml_place *at = place_of(e, element);
 
     if (at != NULL) {
-        (void)change(e, before_blanks(e, at->begin), at->end);
+        (void)queue_replacement(e, whitespace_start(e, at->begin), at->end);
     }
 }
 
@@ -278,31 +278,31 @@ void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *c
 {
     const struct xml_place *at = place_of(e, parent), *first;
     bool open = at != NULL && at->close != at->end; /* the parent has an end tag */
-    size_t from = at == NULL ? 0 : open ? before_blanks(e, at->close) : at->end - 2, blanks;
-    struct buf *b = at ? change(e, from, open ? from : at->end) : NULL;
+    size_t from = at == NULL ? 0 : open ? whitespace_start(e, at->close) : at->end - 2, blanks;
+    struct buf *b = at ? queue_replacement(e, from, open ? from : at->end) : NULL;
 
     if (b == NULL) {
         return;
     }
-    put(b, open ? "" : ">");
+    append_string(b, open ? "" : ">");
     first = at + 1; /* the parent's first child, if it has one */
     if (first < e->place + e->places && first->begin < at->close) {
-        blanks = before_blanks(e, first->begin);
+        blanks = whitespace_start(e, first->begin);
         buf_raw(b, e->text + blanks, first->begin - blanks);
     }
     put_element(b, child, DEPTH_MAX);
     if (!open) {
-        put(b, "</");
-        put(b, (const char *)parent->name);
-        put(b, ">");
+        append_string(b, "</");
+        append_string(b, (const char *)parent->name);
+        append_string(b, ">");
     }
 }
 
-void xml_edit_behind(struct xml_edit *e, const xmlNode *element, const xmlNode *with)
+void xml_edit_insert_after(struct xml_edit *e, const xmlNode *element, const xmlNode *with)
 {
     const struct xml_place *at = place_of(e, element);
-    size_t blanks = at ? before_blanks(e, at->begin) : 0;
-    struct buf *b = at ? change(e, at->end, at->end) : NULL;
+    size_t blanks = at ? whitespace_start(e, at->begin) : 0;
+    struct buf *b = at ? queue_replacement(e, at->end, at->end) : NULL;
 
     if (b != NULL) {
         buf_raw(b, e->text + blanks, at->begin - blanks);
@@ -347,9 +347,9 @@ void xml_edit_attribute(struct xml_edit *e, const xmlNode *element, const char *
     to = at->inner;
     found = find_attribute(e->text, &from, &to, name);
     if (!found) {
-        from = to = before_blanks(e, at->inner - (e->text[at->inner - 2] == '/' ? 2 : 1));
+        from = to = whitespace_start(e, at->inner - (e->text[at->inner - 2] == '/' ? 2 : 1));
     }
-    b = found || value != NULL ? change(e, from, to) : NULL;
+    b = found || value != NULL ? queue_replacement(e, from, to) : NULL;
     if (b != NULL && value != NULL) {
         put_attribute(b, name, value);
     }
@@ -358,14 +358,14 @@ void xml_edit_attribute(struct xml_edit *e, const xmlNode *element, const char *
 void xml_edit_content(struct xml_edit *e, const xmlNode *element, const char *text)
 {
     const struct xml_place *at = place_of(e, element);
-    struct buf *b = at && at->close != at->end ? change(e, at->inner, at->close) : NULL;
+    struct buf *b = at && at->close != at->end ? queue_replacement(e, at->inner, at->close) : NULL;
 
     if (b != NULL) {
         put_escaped(b, text);
     }
 }
 
-char *xml_edit_done(struct xml_edit *e)
+char *xml_edit_apply(struct xml_edit *e)
 {
     struct buf b = BUF_INIT;
     size_t at = 0;
@@ -390,7 +390,7 @@ char *xml_edit_done(struct xml_edit *e)
     return (char *)b.data;
 }
 
-void xml_drop(xmlNode *n)
+void xml_remove_element(xmlNode *n)
 {
     xmlNode *before = n->prev;
 
@@ -407,6 +407,6 @@ void xml_drop_child(xmlNode *n, const char *name)
     xmlNode *child = xml_child(n, name, true);
 
     if (child != NULL) {
-        xml_drop(child);
+        xml_remove_element(child);
     }
 }

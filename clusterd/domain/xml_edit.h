@@ -2,7 +2,7 @@
  * xml_edit.h - edits an XML text while preserving every other byte, including its formatting.
  *
  * The text must be well-formed and parsed into a tree, whose elements identify the places to edit. Edits
- * are queued and then applied together by xml_edit_done(). They must not overlap.
+ * are queued and then applied together by xml_edit_apply(). They must not overlap.
  */
 #ifndef CLUSTERD_DOMAIN_XML_EDIT_H
 #define CLUSTERD_DOMAIN_XML_EDIT_H
@@ -43,7 +43,7 @@ void xml_edit_remove(struct xml_edit *e, const xmlNode *element);
 /* Appends a copy of `child` after the parent's last child. */
 void xml_edit_append(struct xml_edit *e, const xmlNode *parent, const xmlNode *child);
 /* Inserts a copy of `with` after the element. */
-void xml_edit_behind(struct xml_edit *e, const xmlNode *element, const xmlNode *with);
+void xml_edit_insert_after(struct xml_edit *e, const xmlNode *element, const xmlNode *with);
 /* Sets an attribute, adding it if necessary. A NULL value removes the attribute. */
 void xml_edit_attribute(struct xml_edit *e, const xmlNode *element, const char *name, const char *value);
 /* Sets the text of an element that has no child elements. */
@@ -51,14 +51,14 @@ void xml_edit_content(struct xml_edit *e, const xmlNode *element, const char *te
 
 /* Applies the edits and returns the new text, which the caller frees. Returns NULL if an edit failed or
  * memory ran out. */
-char *xml_edit_done(struct xml_edit *e);
+char *xml_edit_apply(struct xml_edit *e);
 
 /* Removes an element from its tree, along with its indentation, and frees it. */
-void xml_drop(xmlNode *n);
-/* Like xml_drop(), for the first child with this name, if there is one. */
+void xml_remove_element(xmlNode *n);
+/* Like xml_remove_element(), for the first child with this name, if there is one. */
 void xml_drop_child(xmlNode *n, const char *name);
 /* Returns the position after the markup (tag, comment, …) that starts at p, or NULL if it is unterminated
  * or a DOCTYPE. Updates *depth, the number of open elements. */
-const char *xml_behind_markup(const char *p, const char *end, unsigned *depth);
+const char *xml_skip_markup(const char *p, const char *end, unsigned *depth);
 
 #endif

@@ -121,7 +121,7 @@ static void forget(struct journal *j)
     unsigned failures = j->store.failures;
 
     jlog_reset(&j->log, 0, 0, (struct hash){0, 0});
-    jwitness_forget(j);
+    jwitness_discard_copy(j);
     buf_fini(&j->incoming.data);
     buf_fini(&j->blob);
     memset(&j->store, 0, sizeof j->store);

@@ -34,7 +34,7 @@ void jsnap_install(struct journal *j)
     jlog_reset(&j->log, j->snapshot.index, j->snapshot.term, j->snapshot.chain);
     jvoters_refresh(j);
     jstore_install(j);
-    jwitness_forget(j);
+    jwitness_discard_copy(j);
     j->snapshot_asked = j->bytes_since = 0;
 }
 

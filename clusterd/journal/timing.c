@@ -10,8 +10,10 @@
 
 #define NODES_PER_HEARTBEAT 8 /* this many nodes may send a periodic message in one heartbeat interval */
 
-#define STOOD_MAX     5 /* most disk latency allowed for, in election timeouts; beyond it, a disk may hang */
-#define STOOD_KEPT_MS 10000 /* the disk latency estimate expires after this long without a write */
+#define DISK_WAIT_MAX                                                                                        \
+    5 /* most disk latency allowed for, in election timeouts; beyond it, a disk may hang                     \
+       */
+#define DISK_WAIT_KEPT_MS 10000 /* the disk latency estimate expires after this long without a write */
 
 #define DELAYS_ALLOWED 4 /* one for each step of an election (STAND, VOTE, APPEND), and one to spare */
 #define DELAY_MAX_MS   15000
@@ -50,7 +52,7 @@ uint64_t jtime_delay_ms(const struct journal *j)
 /* A commit waits for two writes in a row: the coordinator's, then a follower's. */
 uint64_t jtime_allow_disk_ms(const struct journal *j, uint64_t ms)
 {
-    return j->now_ms > j->stood_at_ms + STOOD_KEPT_MS ? ms : ms + 2 * j->stood_ms;
+    return j->now_ms > j->stood_at_ms + DISK_WAIT_KEPT_MS ? ms : ms + 2 * j->stood_ms;
 }
 
 uint64_t journal_allow_ms(const struct journal *j, uint64_t ms)
@@ -74,7 +76,7 @@ uint64_t jtime_commit_ms(const struct journal *j)
            (stalled && !jvoters_departure_pending(j) ? j->stall.ring_ms : 0);
 }
 
-static void note_stall(struct journal *j, const struct journal_event *event)
+static void track_message_stall(struct journal *j, const struct journal_event *event)
 {
     if (event->type == JOURNAL_EV_MESSAGE) {
         j->stall.message_ms = j->now_ms;
@@ -111,10 +113,10 @@ void jtime_note_delay(struct journal *j, uint64_t ms)
  * thread, with incoming messages queued meanwhile, so that time must not count as the other nodes'
  * silence. The latency estimate decays over the next few writes, or expires without any.
  */
-static void note_disk(struct journal *j, const struct journal_event *event)
+static void discount_disk_wait(struct journal *j, const struct journal_event *event)
 {
     uint64_t stood = event->now_ms > j->now_ms ? event->now_ms - j->now_ms : 0;
-    uint64_t most = STOOD_MAX * (uint64_t)j->config.election_ms;
+    uint64_t most = DISK_WAIT_MAX * (uint64_t)j->config.election_ms;
 
     if (event->type != JOURNAL_EV_PERSISTED && event->type != JOURNAL_EV_SNAPSHOT_TAKEN &&
         event->type != JOURNAL_EV_SNAPSHOT_DATA) {
@@ -131,10 +133,10 @@ static void note_disk(struct journal *j, const struct journal_event *event)
 
 void jtime_advance(struct journal *j, const struct journal_event *event)
 {
-    note_disk(j, event);
+    discount_disk_wait(j, event);
     if (event->now_ms > j->now_ms) {
         j->now_ms = event->now_ms;
     }
     jtime_note_delay(j, event->delay_ms);
-    note_stall(j, event);
+    track_message_stall(j, event);
 }

@@ -10,25 +10,25 @@
 
 #define RETRY_MS 500 /* delay after a failed I/O */
 
-static const struct journal_member *member(const struct journal *j)
+static const struct journal_member *witness_member(const struct journal *j)
 {
     return jvoters_find(&j->members, JOURNAL_WITNESS_ID);
 }
 
 bool wit_usable(const struct journal *j)
 {
-    const struct journal_member *m = member(j);
+    const struct journal_member *m = witness_member(j);
 
     return m != NULL && j->wit.label.incarnation != 0 && j->wit.label.incarnation == m->incarnation;
 }
 
 /* Whether this node may use the witness. It must be a member with its current journal, not a lost one
  * (A10). */
-static bool takes_part(const struct journal *j)
+static bool may_use_witness(const struct journal *j)
 {
     const struct journal_member *self = jvoters_find(&j->members, j->config.node);
 
-    return journal_active(j) && !journal_is_empty(j) && member(j) != NULL && self != NULL &&
+    return journal_active(j) && !journal_is_empty(j) && witness_member(j) != NULL && self != NULL &&
            self->incarnation == j->incarnation;
 }
 
@@ -46,13 +46,13 @@ uint32_t wit_last_node(const struct journal *j)
 
 /* ---- starting an I/O ---- */
 
-uint64_t wit_place(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t at)
+uint64_t wit_area_offset(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t at)
 {
     return WIT_AREAS + (2 * (uint64_t)(node - 1) + half) * w->label.half + at;
 }
 
-struct journal_action *wit_begin(struct journal *j, enum wit_doing doing, enum journal_witness_op op,
-                                 uint64_t offset, uint64_t len)
+struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind doing, enum journal_witness_op op,
+                                    uint64_t offset, uint64_t len)
 {
     struct journal_action *a = journal_act(j, JOURNAL_WITNESS_IO);
     struct jwitness *w = &j->wit;
@@ -72,10 +72,10 @@ struct journal_action *wit_begin(struct journal *j, enum wit_doing doing, enum j
     return a;
 }
 
-void wit_write(struct journal *j, enum wit_doing doing, uint64_t offset)
+void wit_write(struct journal *j, enum wit_io_kind doing, uint64_t offset)
 {
     struct jwitness *w = &j->wit;
-    struct journal_action *a = wit_begin(j, doing, JOURNAL_WITNESS_WRITE, offset, w->out.len);
+    struct journal_action *a = wit_begin_io(j, doing, JOURNAL_WITNESS_WRITE, offset, w->out.len);
 
     j->oom = j->oom || w->out.failed;
     if (a != NULL) {
@@ -115,7 +115,7 @@ void wit_write_head(struct journal *j)
     w->look_due = true;
 }
 
-static void look(struct journal *j)
+static void poll_headers(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     bool searches = j->role == JOURNAL_SEARCH || j->role == JOURNAL_CANDIDATE;
@@ -124,7 +124,7 @@ static void look(struct journal *j)
     w->look_ms = j->now_ms + (searches ? j->config.heartbeat_ms / 2 : beat_every_ms(j) + 1);
     w->wrote = wit_is_published(w) ? w->copy.last : 0;
     w->looked_at = wit_last_node(j);
-    (void)wit_begin(j, WIT_LOOK, JOURNAL_WITNESS_READ, 0, (1 + 2 * (uint64_t)w->looked_at) * WIT_BLOCK);
+    (void)wit_begin_io(j, WIT_LOOK, JOURNAL_WITNESS_READ, 0, (1 + 2 * (uint64_t)w->looked_at) * WIT_BLOCK);
 }
 
 /* Whether the coordinator must initialize the disk, which then joins as a new witness (A10). This applies
@@ -142,7 +142,7 @@ static bool format_is_due(const struct journal *j)
     return w->formatted == 0 || w->label.incarnation != w->formatted;
 }
 
-static void format(struct journal *j)
+static void format_witness(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     struct wit_label l = {.cluster = j->cluster, .slots = 8};
@@ -160,7 +160,7 @@ static void format(struct journal *j)
 
 /* ---- opening and losing the disk ---- */
 
-static void gone(struct journal *j)
+static void mark_witness_absent(struct journal *j)
 {
     struct jpeer *p = journal_peer(j, JOURNAL_WITNESS_ID);
 
@@ -171,7 +171,7 @@ static void gone(struct journal *j)
     }
 }
 
-static void failed(struct journal *j)
+static void handle_io_failure(struct journal *j)
 {
     struct jwitness *w = &j->wit;
 
@@ -179,12 +179,12 @@ static void failed(struct journal *j)
                    w->doing == WIT_LOOK || w->doing == WIT_SCAN ? "reading from the witness disk"
                                                                 : "writing to the witness disk");
     if (w->doing == WIT_COPY) {
-        jwitness_forget(j);
+        jwitness_discard_copy(j);
     }
     w->pause_ms = j->now_ms + RETRY_MS;
     w->scan.node = 0;
     w->look_due = true;
-    gone(j);
+    mark_witness_absent(j);
 }
 
 void jwitness_opened(struct journal *j, const struct journal_event *event)
@@ -211,7 +211,7 @@ void jwitness_opened(struct journal *j, const struct journal_event *event)
         (void)snprintf(w->why, sizeof w->why, "the witness disk is smaller than the required %llu MiB",
                        (unsigned long long)(JOURNAL_WITNESS_MIN >> 20));
     }
-    gone(j);
+    mark_witness_absent(j);
 }
 
 void jwitness_fini(struct journal *j)
@@ -234,16 +234,16 @@ int jwitness_done(struct journal *j, const struct journal_event *event)
     w->busy = false;
     w->wrote_ms = w->doing == WIT_LOOK || w->doing == WIT_SCAN ? w->wrote_ms : j->now_ms - w->asked_ms;
     if (!event->done.ok) {
-        failed(j);
+        handle_io_failure(j);
     } else if (w->doing == WIT_HEAD) {
         w->beats = w->written > w->beats ? w->written : w->beats;
     } else if (w->doing == WIT_ENTRIES && w->copy.gen == w->grown.gen) {
         w->copy = w->grown;
-    } else if (w->doing == WIT_LOOK && takes_part(j)) {
+    } else if (w->doing == WIT_LOOK && may_use_witness(j)) {
         w->copy_first = j->now_ms >= w->beat_ms;
-        wit_judge(j, event->done.data);
+        wit_evaluate_poll(j, event->done.data);
     } else if (w->doing == WIT_SCAN && w->scan.node != 0) {
-        wit_scanned(j, event->done.data, w->len);
+        wit_scan_read_done(j, event->done.data, w->len);
     }
     return RC_OK;
 }
@@ -257,7 +257,7 @@ static bool head_is_due(const struct journal *j)
            (asks && j->promise.term > w->own.promise) || w->own.leads != (j->role == JOURNAL_LEADER);
 }
 
-static void go_on(struct journal *j)
+static void start_next_io(struct journal *j)
 {
     struct jwitness *w = &j->wit;
 
@@ -265,16 +265,16 @@ static void go_on(struct journal *j)
         w->scan.node = 0; /* the role has changed, so abandon the scan */
     }
     if (w->scan.node != 0) {
-        wit_scan_on(j);
+        wit_continue_scan(j);
     } else if (format_is_due(j)) {
-        format(j);
+        format_witness(j);
     } else if (wit_usable(j) && w->own.node != 0 && !w->look_due && head_is_due(j)) {
         wit_write_head(j);
     } else if (wit_usable(j) && w->own.node != 0 && !w->look_due && wit_copy_is_due(j)) {
-        wit_copy_on(j);
+        wit_continue_copy(j);
     }
     if (!w->busy && (w->look_due || j->now_ms >= w->look_ms)) {
-        look(j);
+        poll_headers(j);
     }
 }
 
@@ -284,10 +284,10 @@ void jwitness_flush(struct journal *j)
 
     if (w->here && j->now_ms > w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms)) {
         (void)snprintf(w->why, sizeof w->why, "the witness disk is not responding");
-        gone(j); /* until the pending I/O returns and a poll succeeds */
+        mark_witness_absent(j); /* until the pending I/O returns and a poll succeeds */
     }
-    if (w->size != 0 && !w->busy && takes_part(j) && j->now_ms >= w->pause_ms) {
-        go_on(j);
+    if (w->size != 0 && !w->busy && may_use_witness(j) && j->now_ms >= w->pause_ms) {
+        start_next_io(j);
     }
 }
 
@@ -296,7 +296,7 @@ uint64_t jwitness_deadline(const struct journal *j)
     const struct jwitness *w = &j->wit;
     uint64_t at = w->look_ms;
 
-    if (w->busy || w->size == 0 || !takes_part(j)) {
+    if (w->busy || w->size == 0 || !may_use_witness(j)) {
         return w->here ? w->answered_ms + jtime_allow_disk_ms(j, j->config.commit_ms) + 1 : UINT64_MAX;
     }
     if (wit_usable(j) && w->beat_ms < at) {

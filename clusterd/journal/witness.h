@@ -76,7 +76,7 @@ void wit_put_label(struct buf *b, const struct wit_label *l);
 bool wit_get_label(const uint8_t *block, struct wit_label *l);
 /* Whether the first block holds foreign data or a newer version's label, so that it must not be
  * overwritten. */
-bool wit_is_strange(const uint8_t *block);
+bool wit_is_foreign(const uint8_t *block);
 void wit_put_head(struct buf *b, const struct wit_head *h);
 /* Decodes the newer of the node's two header blocks that is intact and has this incarnation. Returns false
  * if neither is. */
@@ -85,12 +85,12 @@ bool wit_get_head(const uint8_t *blocks, uint64_t incarnation, uint32_t node, st
  * the index of the batch's last entry. */
 uint64_t wit_put_batch(struct buf *b, const struct wit_copy *c, const struct jlog *log);
 /* The result of wit_get_batch(): no batch of this copy, a batch that needs more data, or a complete batch. */
-enum wit_found { WIT_NOTHING, WIT_MORE, WIT_BATCH };
-enum wit_found wit_get_batch(const uint8_t *data, size_t len, uint64_t gen, struct wit_batch *out);
+enum wit_batch_status { WIT_NOTHING, WIT_MORE, WIT_BATCH };
+enum wit_batch_status wit_get_batch(const uint8_t *data, size_t len, uint64_t gen, struct wit_batch *out);
 
 /* ---- this node's state ---- */
 
-enum wit_doing {
+enum wit_io_kind {
     WIT_LOOK,    /* reads the label and all headers (a "poll") */
     WIT_FORMAT,  /* writes a label */
     WIT_HEAD,    /* writes this node's header */
@@ -109,7 +109,7 @@ struct wit_peer {
 struct jwitness {
     uint64_t size; /* the disk's size; 0: no usable disk is open */
     bool busy;     /* an I/O is in progress, described by the next members */
-    enum wit_doing doing;
+    enum wit_io_kind doing;
     uint64_t seq, len, asked_ms;
     uint64_t took_ms;  /* duration of the last poll (WIT_LOOK) */
     uint64_t wrote_ms; /* duration of the last write */
@@ -160,46 +160,46 @@ bool wit_usable(const struct journal *j);
 /* Returns the highest node ID among the members. */
 uint32_t wit_last_node(const struct journal *j);
 /* Returns the disk offset of position `at` in one half of a node's area. */
-uint64_t wit_place(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t at);
+uint64_t wit_area_offset(const struct jwitness *w, uint32_t node, uint8_t half, uint64_t at);
 /* These start an I/O. wit_write() writes the buffer `out`. */
-struct journal_action *wit_begin(struct journal *j, enum wit_doing doing, enum journal_witness_op op,
-                                 uint64_t offset, uint64_t len);
-void wit_write(struct journal *j, enum wit_doing doing, uint64_t offset);
+struct journal_action *wit_begin_io(struct journal *j, enum wit_io_kind doing, enum journal_witness_op op,
+                                    uint64_t offset, uint64_t len);
+void wit_write(struct journal *j, enum wit_io_kind doing, uint64_t offset);
 void wit_write_head(struct journal *j);
 
 /* ---- witness_judge.c: evaluating a poll of the label and headers ---- */
 /* Whether the nodes in the current view need the witness's vote for a majority. */
-bool jwitness_decides(const struct journal *j);
+bool jwitness_is_needed(const struct journal *j);
 /* Evaluates a poll. `data` holds the label and all headers. */
-void wit_judge(struct journal *j, const uint8_t *data);
-void wit_judge_vote(struct journal *j);
-bool wit_may_take(const struct journal *j);
+void wit_evaluate_poll(struct journal *j, const uint8_t *data);
+void wit_evaluate_vote(struct journal *j);
+bool wit_may_load_copy(const struct journal *j);
 
 /* ---- witness_copy.c: this node's copy of its journal ---- */
-/* jwitness_cut() handles the truncation of this node's log at entry `from`. jwitness_forget() abandons the
- * copy, so that a new one is written. */
-void jwitness_cut(struct journal *j, uint64_t from);
-void jwitness_forget(struct journal *j);
+/* jwitness_truncate() handles the truncation of this node's log at entry `from`. jwitness_discard_copy()
+ * abandons the copy, so that a new one is written. */
+void jwitness_truncate(struct journal *j, uint64_t from);
+void jwitness_discard_copy(struct journal *j);
 /* Whether this node's header on the disk refers to the copy that is being written. */
 bool wit_is_published(const struct jwitness *w);
 /* Whether this node's log may replace its old copy. */
 bool wit_may_copy(const struct journal *j);
 bool wit_copy_is_due(const struct journal *j);
-void wit_copy_on(struct journal *j);
+void wit_continue_copy(struct journal *j);
 
 /* ---- witness_take.c: reading the copies and loading missing entries ---- */
 /* Begins to read a node's copy: completely in order to load it if `take` is set, otherwise only to find
  * its last entry. */
 void wit_scan(struct journal *j, uint32_t node, bool take);
-void wit_scan_on(struct journal *j);
-void wit_scanned(struct journal *j, const uint8_t *data, uint64_t len);
+void wit_continue_scan(struct journal *j);
+void wit_scan_read_done(struct journal *j, const uint8_t *data, uint64_t len);
 /* Returns the node with the most up-to-date copy if that copy is newer than this node's log, otherwise 0. */
-uint32_t wit_better(const struct journal *j);
+uint32_t wit_newest_copy(const struct journal *j);
 /* Whether loading the copy needs its snapshot, because this node's log does not contain the snapshot's
  * last entry. */
 bool wit_needs_snapshot(const struct journal *j, const struct wit_copy *c);
 /* Loads the copy from the completely read scan.snapshot and scan.data. Returns false if they are
  * inconsistent, or contradict committed entries. */
-bool wit_take(struct journal *j, const struct wit_copy *c);
+bool wit_load_copy(struct journal *j, const struct wit_copy *c);
 
 #endif

@@ -51,8 +51,8 @@ static void new_copy(struct journal *j)
         memset(&w->copy, 0, sizeof w->copy);
         w->follow_ms = j->now_ms + 60 * FOLLOW_MS;
     } else if (s->size > 0) {
-        a = wit_begin(j, WIT_COPY, JOURNAL_WITNESS_COPY, wit_place(w, j->config.node, w->copy.half, 0),
-                      s->size);
+        a = wit_begin_io(j, WIT_COPY, JOURNAL_WITNESS_COPY,
+                         wit_area_offset(w, j->config.node, w->copy.half, 0), s->size);
         if (a != NULL) {
             a->io.snapshot = s->index;
         }
@@ -68,15 +68,15 @@ static void write_entries(struct journal *j)
     w->grown.end += w->out.len;
     (void)jlog_describe(&j->log, w->grown.last, &w->grown.last_term, &w->grown.last_chain);
     if (w->grown.end > w->label.half) {
-        jwitness_forget(j); /* the half is full: begin a new copy from a newer snapshot */
+        jwitness_discard_copy(j); /* the half is full: begin a new copy from a newer snapshot */
         return;
     }
-    wit_write(j, WIT_ENTRIES, wit_place(w, j->config.node, w->copy.half, w->copy.end));
+    wit_write(j, WIT_ENTRIES, wit_area_offset(w, j->config.node, w->copy.half, w->copy.end));
     w->look_due = wit_is_published(w);
 }
 
 /* Whether the responding nodes lack a majority without the witness, so that commits wait for the copy. */
-static bool is_needed(const struct journal *j)
+static bool commit_needs_witness(const struct journal *j)
 {
     unsigned votes = 0;
 
@@ -101,11 +101,12 @@ bool wit_copy_is_due(const struct journal *j)
     if (w->copy.gen != 0 && !wit_is_published(w)) {
         return true;
     }
-    return (j->role == JOURNAL_LEADER && w->copy.gen != 0 && (is_needed(j) || j->now_ms >= w->beat_ms)) ||
+    return (j->role == JOURNAL_LEADER && w->copy.gen != 0 &&
+            (commit_needs_witness(j) || j->now_ms >= w->beat_ms)) ||
            j->now_ms >= w->follow_ms;
 }
 
-void wit_copy_on(struct journal *j)
+void wit_continue_copy(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     struct hash chain;
@@ -128,20 +129,20 @@ void wit_copy_on(struct journal *j)
     }
 }
 
-static void cut(const struct journal *j, struct wit_copy *c, uint64_t from)
+static void truncate_copy(const struct journal *j, struct wit_copy *c, uint64_t from)
 {
     if (c->last >= from && jlog_describe(&j->log, from - 1, &c->last_term, &c->last_chain)) {
         c->last = from - 1; /* the next batch follows that entry, and replaces the later ones */
     }
 }
 
-void jwitness_cut(struct journal *j, uint64_t from)
+void jwitness_truncate(struct journal *j, uint64_t from)
 {
-    cut(j, &j->wit.copy, from);
-    cut(j, &j->wit.grown, from);
+    truncate_copy(j, &j->wit.copy, from);
+    truncate_copy(j, &j->wit.grown, from);
 }
 
-void jwitness_forget(struct journal *j)
+void jwitness_discard_copy(struct journal *j)
 {
     j->wit.copy.gen = 0;
     j->wit.follow_ms = 0;

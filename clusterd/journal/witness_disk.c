@@ -14,7 +14,7 @@ uint64_t wit_padded(uint64_t bytes)
     return (bytes + WIT_BLOCK - 1) / WIT_BLOCK * WIT_BLOCK;
 }
 
-static void pad(struct buf *b, size_t to)
+static void pad_with_zeros(struct buf *b, size_t to)
 {
     static const uint8_t zeros[512];
 
@@ -28,7 +28,7 @@ static void close_block(struct buf *b)
 {
     static const struct hash zero;
 
-    pad(b, WIT_BLOCK - HASH_SIZE);
+    pad_with_zeros(b, WIT_BLOCK - HASH_SIZE);
     if (!b->failed) {
         buf_hash(b, hash_bytes(zero, b->data, WIT_BLOCK - HASH_SIZE));
     }
@@ -75,7 +75,7 @@ bool wit_get_label(const uint8_t *block, struct wit_label *l)
            l->half % WIT_BLOCK == 0 && l->half < UINT64_C(1) << 50;
 }
 
-bool wit_is_strange(const uint8_t *block)
+bool wit_is_foreign(const uint8_t *block)
 {
     struct rd r;
 
@@ -226,11 +226,11 @@ uint64_t wit_put_batch(struct buf *b, const struct wit_copy *c, const struct jlo
         b->data[48 + i] = (uint8_t)(h.lo >> (8 * i));
         b->data[56 + i] = (uint8_t)(h.hi >> (8 * i));
     }
-    pad(b, (size_t)wit_padded(b->len));
+    pad_with_zeros(b, (size_t)wit_padded(b->len));
     return last;
 }
 
-enum wit_found wit_get_batch(const uint8_t *data, size_t len, uint64_t gen, struct wit_batch *out)
+enum wit_batch_status wit_get_batch(const uint8_t *data, size_t len, uint64_t gen, struct wit_batch *out)
 {
     struct hash wanted;
     uint32_t bytes;

@@ -14,7 +14,7 @@
 
 /* Whether the node's heartbeat has changed recently. The limit allows for that node's write and for this
  * node's read. */
-static bool beats(const struct journal *j, uint32_t node)
+static bool has_heartbeat(const struct journal *j, uint32_t node)
 {
     const struct wit_peer *p = &j->wit.peer[node];
 
@@ -24,13 +24,13 @@ static bool beats(const struct journal *j, uint32_t node)
 
 /* Whether the headers show another node as a live coordinator. With `outside`, only nodes outside this
  * node's view count. */
-static bool is_led(const struct journal *j, bool outside)
+static bool other_node_leads(const struct journal *j, bool outside)
 {
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
         const struct jpeer *p = journal_peer_find(j, id);
         bool resigned = jelect_heard(j, p) && p->searching; /* a message is newer than the header */
 
-        if (id != j->config.node && j->wit.peer[id].head.leads && beats(j, id) && !resigned &&
+        if (id != j->config.node && j->wit.peer[id].head.leads && has_heartbeat(j, id) && !resigned &&
             !(outside && journal_in_view(j, id))) {
             return true;
         }
@@ -39,7 +39,7 @@ static bool is_led(const struct journal *j, bool outside)
 }
 
 /* Returns the highest term in the other nodes' headers. */
-static uint64_t promised(const struct journal *j)
+static uint64_t highest_other_term(const struct journal *j)
 {
     uint64_t term = 0;
 
@@ -54,13 +54,13 @@ static uint64_t promised(const struct journal *j)
 /* ---- reading the label and the headers ---- */
 
 /* Reads the label. Returns false if nothing on this disk can be trusted. */
-static bool take_label(struct journal *j, const uint8_t *data)
+static bool read_label(struct journal *j, const uint8_t *data)
 {
     struct jwitness *w = &j->wit;
     struct wit_label l;
     bool ours = wit_get_label(data, &l);
 
-    w->strange = ours ? !journal_uuid_eq(l.cluster, j->cluster) : wit_is_strange(data);
+    w->strange = ours ? !journal_uuid_eq(l.cluster, j->cluster) : wit_is_foreign(data);
     w->why[0] = '\0';
     if (w->strange) {
         (void)snprintf(w->why, sizeof w->why, "%s",
@@ -75,7 +75,7 @@ static bool take_label(struct journal *j, const uint8_t *data)
         memset(&l, 0, sizeof l);
     }
     if (l.incarnation != w->label.incarnation) { /* a new incarnation: discard all cached data */
-        jwitness_forget(j);
+        jwitness_discard_copy(j);
         memset(w->peer, 0, (WIT_NODES + 1) * sizeof *w->peer);
         memset(&w->own, 0, sizeof w->own);
         w->beats = 0;
@@ -88,7 +88,7 @@ static bool take_label(struct journal *j, const uint8_t *data)
  * Checks that this node's own header is as recent as its last write. Otherwise the disk was rolled back,
  * for example to a storage snapshot, and has lost its promises. It must then join as a new witness.
  */
-static bool take_own(struct journal *j, const struct wit_head *h)
+static bool check_own_header(struct journal *j, const struct wit_head *h)
 {
     struct jwitness *w = &j->wit;
 
@@ -104,7 +104,7 @@ static bool take_own(struct journal *j, const struct wit_head *h)
     return true;
 }
 
-static bool take_heads(struct journal *j, const uint8_t *data)
+static bool read_headers(struct journal *j, const uint8_t *data)
 {
     struct jwitness *w = &j->wit;
 
@@ -113,7 +113,7 @@ static bool take_heads(struct journal *j, const uint8_t *data)
         struct wit_head h;
 
         (void)wit_get_head(data + (1 + 2 * (size_t)(id - 1)) * WIT_BLOCK, w->label.incarnation, id, &h);
-        if (id == j->config.node && !take_own(j, &h)) {
+        if (id == j->config.node && !check_own_header(j, &h)) {
             return false;
         }
         if (h.beat != p->head.beat) {
@@ -131,10 +131,10 @@ static bool take_heads(struct journal *j, const uint8_t *data)
 }
 
 /* Updates the witness's struct jpeer, so that the rest of the journal can treat it like a node. */
-static void note_peer(struct journal *j)
+static void update_witness_peer(struct journal *j)
 {
     struct jpeer *p = journal_peer(j, JOURNAL_WITNESS_ID);
-    uint32_t best = wit_better(j);
+    uint32_t best = wit_newest_copy(j);
 
     if (p == NULL) {
         return;
@@ -143,7 +143,7 @@ static void note_peer(struct journal *j)
     p->heard_ms = p->hello_ms = j->now_ms;
     p->incarnation = j->wit.label.incarnation;
     p->empty = !wit_usable(j);
-    p->searching = !is_led(j, false);
+    p->searching = !other_node_leads(j, false);
     p->willing = false; /* the witness is never a candidate */
     p->last_term = best != 0 ? j->wit.peer[best].head.copy.last_term : 0;
     p->last_index = best != 0 ? j->wit.peer[best].head.copy.last : 0;
@@ -162,22 +162,22 @@ static bool has_vote(const struct journal *j)
 
 /* A copy is loaded only if no coordinator could send the missing entries, and this node has not voted for
  * another candidate on the basis of its current log (A3). */
-bool wit_may_take(const struct journal *j)
+bool wit_may_load_copy(const struct journal *j)
 {
-    return j->role == JOURNAL_SEARCH && !is_led(j, false) &&
+    return j->role == JOURNAL_SEARCH && !other_node_leads(j, false) &&
            (j->promise.node == 0 || j->promise.node == j->config.node);
 }
 
 /* Grants the witness's vote if this node's term is on the disk, all other headers have lower terms, and no
  * copy is newer than this node's log (A3). */
-void wit_judge_vote(struct journal *j)
+void wit_evaluate_vote(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     struct jprogress *p = jrepl_progress(j, JOURNAL_WITNESS_ID, w->label.incarnation);
 
     if (!has_vote(j) || j->role != JOURNAL_CANDIDATE || p == NULL || p->granted ||
         w->own.promise != j->promise.term || w->own.session != j->config.session ||
-        promised(j) >= j->promise.term) {
+        highest_other_term(j) >= j->promise.term) {
         return;
     }
     for (uint32_t id = 1; id <= WIT_NODES; id++) {
@@ -186,7 +186,7 @@ void wit_judge_vote(struct journal *j)
             return;
         }
     }
-    if (wit_better(j) == 0) {
+    if (wit_newest_copy(j) == 0) {
         jelect_granted(j, p);
     } else {
         jelect_search(j, "the witness has recorded newer cluster changes than this node has");
@@ -195,13 +195,13 @@ void wit_judge_vote(struct journal *j)
 
 /* Begins to load a copy that is newer than this node's log. If this node has voted for another candidate,
  * it first waits for that election, and then moves to the next term. */
-static void consider_taking(struct journal *j)
+static void consider_loading_copy(struct journal *j)
 {
     struct jwitness *w = &j->wit;
-    bool may_lack = j->role == JOURNAL_SEARCH && has_vote(j) && !is_led(j, false);
-    uint32_t best = may_lack ? wit_better(j) : 0;
+    bool may_lack = j->role == JOURNAL_SEARCH && has_vote(j) && !other_node_leads(j, false);
+    uint32_t best = may_lack ? wit_newest_copy(j) : 0;
 
-    if (best != 0 && !wit_may_take(j)) {
+    if (best != 0 && !wit_may_load_copy(j)) {
         w->kept_ms = w->kept_ms != 0 ? w->kept_ms : j->now_ms;
         if (journal_in_view(j, j->promise.node) &&
             j->now_ms < w->kept_ms + 2 * (uint64_t)j->config.election_ms) {
@@ -217,7 +217,7 @@ static void consider_taking(struct journal *j)
 
 /* Acknowledges the entries that the copy held when the poll began, because no node has requested a later
  * term since (A6, W1). */
-static void acknowledge(struct journal *j)
+static void acknowledge_copied_entries(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     struct jprogress *p = jrepl_progress(j, JOURNAL_WITNESS_ID, w->label.incarnation);
@@ -232,37 +232,38 @@ static void acknowledge(struct journal *j)
     }
 }
 
-void wit_judge(struct journal *j, const uint8_t *data)
+void wit_evaluate_poll(struct journal *j, const uint8_t *data)
 {
     struct jwitness *w = &j->wit;
 
     w->answered_ms = j->now_ms;
     w->took_ms = j->now_ms - w->asked_ms;
-    if (!take_label(j, data) || (wit_usable(j) && !take_heads(j, data))) {
+    if (!read_label(j, data) || (wit_usable(j) && !read_headers(j, data))) {
         w->here = false;
         return;
     }
     w->here = true;
-    note_peer(j);
+    update_witness_peer(j);
     if (!wit_usable(j)) {
         j->members_due = true;
         return;
     }
-    if (promised(j) > j->promise.term && !has_vote(j)) {
+    if (highest_other_term(j) > j->promise.term && !has_vote(j)) {
         ; /* without a vote, a higher term only prevents the acknowledgement */
-    } else if ((j->role == JOURNAL_LEADER || j->role == JOURNAL_CANDIDATE) && promised(j) > j->promise.term) {
-        jelect_adopt(j, promised(j));
+    } else if ((j->role == JOURNAL_LEADER || j->role == JOURNAL_CANDIDATE) &&
+               highest_other_term(j) > j->promise.term) {
+        jelect_adopt(j, highest_other_term(j));
     } else if (j->role == JOURNAL_LEADER) {
-        acknowledge(j);
+        acknowledge_copied_entries(j);
     }
-    wit_judge_vote(j);
-    consider_taking(j);
+    wit_evaluate_vote(j);
+    consider_loading_copy(j);
     jelect_consider(j);
 }
 
 /* ---- queries ---- */
 
-bool jwitness_decides(const struct journal *j)
+bool jwitness_is_needed(const struct journal *j)
 {
     unsigned votes = 0;
 
@@ -278,7 +279,7 @@ bool jwitness_decides(const struct journal *j)
 
 bool journal_witness_favours(const struct journal *j)
 {
-    return j->wit.here && wit_usable(j) && !is_led(j, true);
+    return j->wit.here && wit_usable(j) && !other_node_leads(j, true);
 }
 
 static uint64_t slow_ms(const struct journal *j)

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-uint32_t wit_better(const struct journal *j)
+uint32_t wit_newest_copy(const struct journal *j)
 {
     const struct jwitness *w = &j->wit;
     uint32_t best = 0;
@@ -40,7 +40,7 @@ bool wit_needs_snapshot(const struct journal *j, const struct wit_copy *c)
     return c->snapshot.index > j->commit;
 }
 
-static bool room_for(struct journal *j, size_t n)
+static bool reserve_scratch(struct journal *j, size_t n)
 {
     struct journal_entry *v;
 
@@ -59,7 +59,7 @@ static bool room_for(struct journal *j, size_t n)
 
 /* Decodes the entries after the copy's snapshot into j->scratch. Returns their number, or SIZE_MAX if the
  * data is invalid. */
-static size_t unpack(struct journal *j, const struct wit_copy *c)
+static size_t decode_entries(struct journal *j, const struct wit_copy *c)
 {
     const struct buf *data = &j->wit.scan.data;
     struct wit_batch b;
@@ -74,7 +74,7 @@ static size_t unpack(struct journal *j, const struct wit_copy *c)
         }
         n = (size_t)(b.prev - c->snapshot.index);
         chain = n > 0 ? j->scratch[n - 1].chain : chain;
-        if (!hash_eq(chain, b.prev_chain) || !room_for(j, n + b.n)) {
+        if (!hash_eq(chain, b.prev_chain) || !reserve_scratch(j, n + b.n)) {
             return SIZE_MAX;
         }
         for (unsigned i = 0; i < b.n; i++) {
@@ -93,7 +93,7 @@ static size_t unpack(struct journal *j, const struct wit_copy *c)
 
 /* Appends the entry, first truncating any conflicting entries (A5). Returns false if those are committed
  * (A7), or the entry does not fit the log. */
-static bool append(struct journal *j, const struct journal_entry *e)
+static bool append_entry(struct journal *j, const struct journal_entry *e)
 {
     const struct journal_entry *own = jlog_at(&j->log, e->index);
 
@@ -114,11 +114,11 @@ static bool append(struct journal *j, const struct journal_entry *e)
     return !j->oom;
 }
 
-bool wit_take(struct journal *j, const struct wit_copy *c)
+bool wit_load_copy(struct journal *j, const struct wit_copy *c)
 {
     static const struct hash zero;
     struct buf *blob = &j->wit.scan.snapshot;
-    size_t n = unpack(j, c);
+    size_t n = decode_entries(j, c);
     bool ok = n != SIZE_MAX;
 
     if (ok && wit_needs_snapshot(j, c)) {
@@ -133,7 +133,7 @@ bool wit_take(struct journal *j, const struct wit_copy *c)
         jsnap_install(j);
     }
     for (size_t i = 0; ok && i < n; i++) {
-        ok = append(j, &j->scratch[i]);
+        ok = append_entry(j, &j->scratch[i]);
     }
     jvoters_refresh(j);
     if (jlog_last_term(&j->log) > j->promise.term) {
@@ -158,7 +158,7 @@ void wit_scan(struct journal *j, uint32_t node, bool take)
     buf_reset(&w->scan.snapshot);
 }
 
-void wit_scan_on(struct journal *j)
+void wit_continue_scan(struct journal *j)
 {
     struct jwitness *w = &j->wit;
     const struct wit_copy *c = &w->peer[w->scan.node].head.copy;
@@ -166,16 +166,16 @@ void wit_scan_on(struct journal *j)
     uint64_t len = end > w->scan.at ? end - w->scan.at : 0;
     uint64_t most = w->scan.take ? 4 * WIT_PIECE : WIT_PIECE / 4;
 
-    (void)wit_begin(j, WIT_SCAN, JOURNAL_WITNESS_READ, wit_place(w, w->scan.node, c->half, w->scan.at),
-                    len < most ? len : most);
+    (void)wit_begin_io(j, WIT_SCAN, JOURNAL_WITNESS_READ,
+                       wit_area_offset(w, w->scan.node, c->half, w->scan.at), len < most ? len : most);
 }
 
 /* Parses the batches that have been read so far. Returns whether more may follow. */
-static bool parse(struct jwitness *w, struct wit_copy *c)
+static bool parse_batches(struct jwitness *w, struct wit_copy *c)
 {
     const struct buf *data = &w->scan.data;
     struct wit_batch b;
-    enum wit_found found;
+    enum wit_batch_status found;
 
     while ((found = wit_get_batch(data->data + w->scan.parsed, data->len - w->scan.parsed, c->gen, &b)) ==
            WIT_BATCH) {
@@ -192,12 +192,12 @@ static bool parse(struct jwitness *w, struct wit_copy *c)
     return found == WIT_MORE && w->scan.at < w->label.half;
 }
 
-static void taken(struct journal *j, struct wit_peer *p)
+static void load_scanned_copy(struct journal *j, struct wit_peer *p)
 {
-    if (!wit_may_take(j)) {
+    if (!wit_may_load_copy(j)) {
         return; /* a coordinator or candidate has appeared meanwhile */
     }
-    if (!wit_take(j, &p->head.copy)) {
+    if (!wit_load_copy(j, &p->head.copy)) {
         p->bad = true; /* until that node writes its header again */
         (void)snprintf(j->wit.why, sizeof j->wit.why,
                        "the copy of the cluster state that node %u wrote to the witness disk is unusable",
@@ -205,7 +205,7 @@ static void taken(struct journal *j, struct wit_peer *p)
     }
 }
 
-void wit_scanned(struct journal *j, const uint8_t *data, uint64_t len)
+void wit_scan_read_done(struct journal *j, const uint8_t *data, uint64_t len)
 {
     struct jwitness *w = &j->wit;
     struct wit_peer *p = &w->peer[w->scan.node];
@@ -227,15 +227,15 @@ void wit_scanned(struct journal *j, const uint8_t *data, uint64_t len)
         j->oom = true;
         return;
     }
-    if (parse(w, &p->head.copy)) {
+    if (parse_batches(w, &p->head.copy)) {
         return;
     }
     p->scanned = true;
     if (w->scan.take) {
-        taken(j, p);
+        load_scanned_copy(j, p);
     }
     w->scan.node = 0;
     buf_fini(&w->scan.data);
     buf_fini(&w->scan.snapshot);
-    wit_judge_vote(j);
+    wit_evaluate_vote(j);
 }

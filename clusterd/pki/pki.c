@@ -23,12 +23,12 @@
 /* The CAs' common names, which identify a certificate as issued by clusterd. */
 static const char *const authority[PKI_PARTS] = {"clusterd hosts CA", "clusterd migrations CA"};
 
-struct maker {
+struct cert_and_key {
     gnutls_x509_privkey_t key;
     gnutls_x509_crt_t cert;
 };
 
-static int fail(struct err *err, const char *what, int tls)
+static int creation_error(struct err *err, const char *what, int tls)
 {
     return err_set(err, tls == GNUTLS_E_MEMORY_ERROR ? RC_NO_MEMORY : RC_FAILED, "cannot create %s: %s", what,
                    gnutls_strerror(tls));
@@ -41,7 +41,7 @@ static int set_name(gnutls_x509_crt_t cert, const char *oid, const char *text)
 
 /* Generates a key and sets the fields that all certificates share: a random serial number, the subject and
  * the validity period. */
-static int begin(struct maker *m, const char *org, const char *name, long days)
+static int begin_certificate(struct cert_and_key *m, const char *org, const char *name, long days)
 {
     time_t now = time(NULL);
     unsigned char serial[SERIAL_BYTES] = {0};
@@ -64,7 +64,7 @@ static int begin(struct maker *m, const char *org, const char *name, long days)
 }
 
 /* Sets the key identifiers, which are needed to build a chain when two CAs have the same name. */
-static int identify(gnutls_x509_crt_t cert, gnutls_x509_crt_t issuer)
+static int set_key_identifiers(gnutls_x509_crt_t cert, gnutls_x509_crt_t issuer)
 {
     unsigned char id[64];
     size_t size = sizeof id;
@@ -76,7 +76,7 @@ static int identify(gnutls_x509_crt_t cert, gnutls_x509_crt_t issuer)
     return rc == 0 ? gnutls_x509_crt_set_authority_key_id(cert, id, size) : rc;
 }
 
-static void forget(char *secret)
+static void wipe_and_free(char *secret)
 {
     if (secret != NULL) {
         gnutls_memset(secret, 0, strlen(secret));
@@ -85,7 +85,7 @@ static void forget(char *secret)
 }
 
 /* Appends `pem` to *text, then wipes and frees `pem`. */
-static int append(char **text, gnutls_datum_t *pem)
+static int append_pem(char **text, gnutls_datum_t *pem)
 {
     size_t len = *text != NULL ? strlen(*text) : 0;
     char *all = malloc(len + pem->size + 1);
@@ -94,7 +94,7 @@ static int append(char **text, gnutls_datum_t *pem)
         memcpy(all, *text != NULL ? *text : "", len);
         memcpy(all + len, pem->data, pem->size);
         all[len + pem->size] = '\0';
-        forget(*text);
+        wipe_and_free(*text);
         *text = all;
     }
     gnutls_memset(pem->data, 0, pem->size);
@@ -102,35 +102,35 @@ static int append(char **text, gnutls_datum_t *pem)
     return all != NULL ? 0 : GNUTLS_E_MEMORY_ERROR;
 }
 
-static int export(const struct maker *m, struct pki_pair *out)
+static int export_pem(const struct cert_and_key *m, struct pki_pair *out)
 {
     gnutls_datum_t pem;
     int rc = gnutls_x509_crt_export2(m->cert, GNUTLS_X509_FMT_PEM, &pem);
 
-    rc = rc == 0 ? append(&out->cert, &pem) : rc;
+    rc = rc == 0 ? append_pem(&out->cert, &pem) : rc;
     rc = rc == 0
              ? gnutls_x509_privkey_export2_pkcs8(m->key, GNUTLS_X509_FMT_PEM, NULL, GNUTLS_PKCS_PLAIN, &pem)
              : rc;
-    return rc == 0 ? append(&out->key, &pem) : rc;
+    return rc == 0 ? append_pem(&out->key, &pem) : rc;
 }
 
-static void end(struct maker *m)
+static void cert_and_key_fini(struct cert_and_key *m)
 {
     gnutls_x509_crt_deinit(m->cert);
     gnutls_x509_privkey_deinit(m->key);
 }
 
-static int make_authority(const char *cluster, const char *name, struct pki_pair *ca)
+static int create_ca(const char *cluster, const char *name, struct pki_pair *ca)
 {
-    struct maker m = {NULL, NULL};
-    int rc = begin(&m, cluster, name, CA_DAYS);
+    struct cert_and_key m = {NULL, NULL};
+    int rc = begin_certificate(&m, cluster, name, CA_DAYS);
 
     rc = rc == 0 ? gnutls_x509_crt_set_basic_constraints(m.cert, 1, 0) : rc;
     rc = rc == 0 ? gnutls_x509_crt_set_key_usage(m.cert, GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN) : rc;
-    rc = rc == 0 ? identify(m.cert, m.cert) : rc;
+    rc = rc == 0 ? set_key_identifiers(m.cert, m.cert) : rc;
     rc = rc == 0 ? gnutls_x509_crt_sign2(m.cert, m.cert, m.key, GNUTLS_DIG_SHA256, 0) : rc;
-    rc = rc == 0 ? export(&m, ca) : rc;
-    end(&m);
+    rc = rc == 0 ? export_pem(&m, ca) : rc;
+    cert_and_key_fini(&m);
     return rc;
 }
 
@@ -140,18 +140,18 @@ int pki_make_ca(const char *cluster, struct pki_pair *ca, struct err *err)
 
     *ca = (struct pki_pair){NULL, NULL};
     for (unsigned i = 0; i < PKI_PARTS && rc == 0; i++) {
-        rc = make_authority(cluster, authority[i], ca);
+        rc = create_ca(cluster, authority[i], ca);
     }
     if (rc != 0) {
         pki_fini(ca);
     }
-    return rc == 0 ? RC_OK : fail(err, "the cluster's certificate authority (CA)", rc);
+    return rc == 0 ? RC_OK : creation_error(err, "the cluster's certificate authority (CA)", rc);
 }
 
 /* ---- host certificates ---- */
 
 /* Loads one part of a certificate, and of its key unless `key` is NULL. */
-static int read_part(const char *cert, const char *key, enum pki_part part, struct maker *m)
+static int read_part(const char *cert, const char *key, enum pki_part part, struct cert_and_key *m)
 {
     char *c = pki_part(cert, part), *k = key != NULL ? pki_part(key, part) : NULL;
     gnutls_datum_t cd = {(unsigned char *)c, c != NULL ? (unsigned)strlen(c) : 0};
@@ -162,7 +162,7 @@ static int read_part(const char *cert, const char *key, enum pki_part part, stru
     rc = rc == 0 ? gnutls_x509_crt_import(m->cert, &cd, GNUTLS_X509_FMT_PEM) : rc;
     rc = rc == 0 && key != NULL ? gnutls_x509_privkey_import(m->key, &kd, GNUTLS_X509_FMT_PEM) : rc;
     free(c);
-    forget(k);
+    wipe_and_free(k);
     return rc;
 }
 
@@ -186,7 +186,7 @@ static int add_name(gnutls_x509_crt_t cert, const char *name)
 
 /* Sets the key usage. libvirtd refuses to start without the key encipherment bit, although an ECDSA key
  * never uses it. */
-static int allow_uses(gnutls_x509_crt_t cert)
+static int set_key_usage(gnutls_x509_crt_t cert)
 {
     int rc = gnutls_x509_crt_set_basic_constraints(cert, 0, -1);
 
@@ -199,7 +199,7 @@ static int allow_uses(gnutls_x509_crt_t cert)
 
 /* Reads the cluster's name from the CA's subject. It uses the raw value, because GnuTLS escapes special
  * characters in formatted names. */
-static int cluster_of(gnutls_x509_crt_t ca, char *out, size_t size)
+static int read_cluster_name(gnutls_x509_crt_t ca, char *out, size_t size)
 {
     gnutls_x509_dn_t dn;
     gnutls_x509_ava_st org;
@@ -212,23 +212,23 @@ static int cluster_of(gnutls_x509_crt_t ca, char *out, size_t size)
     return rc;
 }
 
-static int issue_part(const struct maker *by, const char *name, const char *const *also, unsigned n,
+static int issue_part(const struct cert_and_key *by, const char *name, const char *const *also, unsigned n,
                       struct pki_pair *host)
 {
-    struct maker m = {NULL, NULL};
+    struct cert_and_key m = {NULL, NULL};
     char org[256] = "";
-    int rc = cluster_of(by->cert, org, sizeof org);
+    int rc = read_cluster_name(by->cert, org, sizeof org);
 
-    rc = rc == 0 ? begin(&m, org, name, HOST_DAYS) : rc;
-    rc = rc == 0 ? allow_uses(m.cert) : rc;
+    rc = rc == 0 ? begin_certificate(&m, org, name, HOST_DAYS) : rc;
+    rc = rc == 0 ? set_key_usage(m.cert) : rc;
     rc = rc == 0 ? add_name(m.cert, name) : rc;
     for (unsigned i = 0; i < n && rc == 0; i++) {
         rc = strcmp(also[i], name) != 0 ? add_name(m.cert, also[i]) : 0;
     }
-    rc = rc == 0 ? identify(m.cert, by->cert) : rc;
+    rc = rc == 0 ? set_key_identifiers(m.cert, by->cert) : rc;
     rc = rc == 0 ? gnutls_x509_crt_sign2(m.cert, by->cert, by->key, GNUTLS_DIG_SHA256, 0) : rc;
-    rc = rc == 0 ? export(&m, host) : rc;
-    end(&m);
+    rc = rc == 0 ? export_pem(&m, host) : rc;
+    cert_and_key_fini(&m);
     return rc;
 }
 
@@ -239,22 +239,22 @@ int pki_issue(const struct pki_pair *ca, const char *name, const char *const *al
 
     *host = (struct pki_pair){NULL, NULL};
     for (enum pki_part part = 0; part < PKI_PARTS && rc == 0; part++) {
-        struct maker by = {NULL, NULL};
+        struct cert_and_key by = {NULL, NULL};
 
         rc = read_part(ca->cert, ca->key, part, &by);
         rc = rc == 0 ? issue_part(&by, name, also, n, host) : rc;
-        end(&by);
+        cert_and_key_fini(&by);
     }
     if (rc != 0) {
         pki_fini(host);
     }
-    return rc == 0 ? RC_OK : fail(err, "a host certificate", rc);
+    return rc == 0 ? RC_OK : creation_error(err, "a host certificate", rc);
 }
 
 void pki_fini(struct pki_pair *pair)
 {
     free(pair->cert);
-    forget(pair->key);
+    wipe_and_free(pair->key);
     *pair = (struct pki_pair){NULL, NULL};
 }
 
@@ -271,7 +271,7 @@ char *pki_dh_params(void)
              : rc;
     rc = rc == 0 ? gnutls_dh_params_export2_pkcs3(params, GNUTLS_X509_FMT_PEM, &pem) : rc;
     if (rc == 0) {
-        (void)append(&text, &pem);
+        (void)append_pem(&text, &pem);
     }
     gnutls_dh_params_deinit(params);
     return text;
@@ -295,7 +295,7 @@ char *pki_part(const char *pem, enum pki_part part)
     }
 }
 
-static const char *find_fault(const struct maker *ca, const struct maker *m)
+static const char *invalid_cert_reason(const struct cert_and_key *ca, const struct cert_and_key *m)
 {
     unsigned char a[64], b[64];
     size_t an = sizeof a, bn = sizeof b;
@@ -320,20 +320,20 @@ int pki_check(const char *ca, const struct pki_pair *host, struct err *err)
     const char *why = NULL;
 
     for (enum pki_part part = 0; part < PKI_PARTS && why == NULL; part++) {
-        struct maker by = {NULL, NULL}, m = {NULL, NULL};
+        struct cert_and_key by = {NULL, NULL}, m = {NULL, NULL};
         int rc = read_part(ca, NULL, part, &by);
 
         rc = rc == 0 ? read_part(host->cert, host->key, part, &m) : rc;
-        why = rc != 0 ? gnutls_strerror(rc) : find_fault(&by, &m);
-        end(&m);
-        end(&by);
+        why = rc != 0 ? gnutls_strerror(rc) : invalid_cert_reason(&by, &m);
+        cert_and_key_fini(&m);
+        cert_and_key_fini(&by);
     }
     return why == NULL ? RC_OK : err_set(err, RC_BAD_INPUT, "this host's certificate is invalid: %s", why);
 }
 
-bool pki_name(const char *cert, unsigned i, char out[256])
+bool pki_subject_alt_name(const char *cert, unsigned i, char out[256])
 {
-    struct maker m = {NULL, NULL};
+    struct cert_and_key m = {NULL, NULL};
     char san[256];
     size_t size = sizeof san;
     int type = read_part(cert, NULL, 0, &m);
@@ -345,13 +345,13 @@ bool pki_name(const char *cert, unsigned i, char out[256])
     } else if (type == GNUTLS_SAN_IPADDRESS) {
         (void)inet_ntop(size == sizeof(struct in_addr) ? AF_INET : AF_INET6, san, out, 256);
     }
-    end(&m);
+    cert_and_key_fini(&m);
     return out[0] != '\0';
 }
 
-int pki_left(const char *cert)
+int pki_validity_left_percent(const char *cert)
 {
-    struct maker m = {NULL, NULL};
+    struct cert_and_key m = {NULL, NULL};
     time_t now = time(NULL), from, to;
     int percent = 0;
 
@@ -360,13 +360,13 @@ int pki_left(const char *cert)
         to = gnutls_x509_crt_get_expiration_time(m.cert);
         percent = now < to && from < to ? (int)((to - now) * 100 / (to - from)) : 0;
     }
-    end(&m);
+    cert_and_key_fini(&m);
     return percent;
 }
 
 bool pki_fingerprint(const char *pem, char out[PKI_FINGERPRINT])
 {
-    struct maker m = {NULL, NULL};
+    struct cert_and_key m = {NULL, NULL};
     unsigned char sum[32];
     size_t size = sizeof sum;
     bool is = read_part(pem, NULL, 0, &m) == 0 &&
@@ -376,13 +376,13 @@ bool pki_fingerprint(const char *pem, char out[PKI_FINGERPRINT])
     for (size_t i = 0; is && i < size; i++) {
         (void)snprintf(out + 2 * i, 3, "%02x", sum[i]);
     }
-    end(&m);
+    cert_and_key_fini(&m);
     return is;
 }
 
-bool pki_is_ours(const char *pem)
+bool pki_issued_by_clusterd(const char *pem)
 {
-    struct maker m = {NULL, NULL};
+    struct cert_and_key m = {NULL, NULL};
     char by[64] = "";
     size_t size = sizeof by;
     bool is = false;
@@ -393,6 +393,6 @@ bool pki_is_ours(const char *pem)
             is = is || strcmp(by, authority[i]) == 0;
         }
     }
-    end(&m);
+    cert_and_key_fini(&m);
     return is;
 }

@@ -48,15 +48,15 @@ char *pki_part(const char *pem, enum pki_part part);
 int pki_check(const char *ca, const struct pki_pair *host, struct err *err);
 /* Copies the certificate's i-th subject alternative name or IP address. Returns false, with `out` empty,
  * if there is none. */
-bool pki_name(const char *cert, unsigned i, char out[256]);
+bool pki_subject_alt_name(const char *cert, unsigned i, char out[256]);
 /* Returns the percentage of the certificate's validity period that remains; 0 if it is expired or
  * unreadable. */
-int pki_left(const char *cert);
+int pki_validity_left_percent(const char *cert);
 /* pki_fingerprint() writes the SHA-256 of the text's first certificate in hexadecimal. Sites identify each
  * other's CA by this fingerprint. Returns false, with `out` empty, if the text has no certificate. */
 #define PKI_FINGERPRINT 65
 bool pki_fingerprint(const char *pem, char out[PKI_FINGERPRINT]);
 /* Returns true if the text's first certificate was issued by clusterd, for any cluster. */
-bool pki_is_ours(const char *pem);
+bool pki_issued_by_clusterd(const char *pem);
 
 #endif

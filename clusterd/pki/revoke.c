@@ -93,7 +93,7 @@ bool pki_is_revoked(const char *cert, const char *list)
 }
 
 /* The CRL stays valid as long as the CA, because an expired CRL would invalidate all certificates. */
-static int fill(gnutls_x509_crl_t crl, gnutls_x509_crt_t ca, const char *list)
+static int fill_crl(gnutls_x509_crl_t crl, gnutls_x509_crt_t ca, const char *list)
 {
     time_t now = time(NULL);
     unsigned char serial[SERIAL_BYTES];
@@ -108,7 +108,8 @@ static int fill(gnutls_x509_crl_t crl, gnutls_x509_crt_t ca, const char *list)
     return rc;
 }
 
-static int make_part(const struct pki_pair *ca, enum pki_part part, const char *list, gnutls_datum_t *pem)
+static int create_crl_part(const struct pki_pair *ca, enum pki_part part, const char *list,
+                           gnutls_datum_t *pem)
 {
     char *secret = pki_part(ca->key, part);
     gnutls_datum_t d = {(unsigned char *)secret, secret != NULL ? (unsigned)strlen(secret) : 0};
@@ -120,7 +121,7 @@ static int make_part(const struct pki_pair *ca, enum pki_part part, const char *
     rc = rc == 0 ? gnutls_x509_privkey_init(&key) : rc;
     rc = rc == 0 ? gnutls_x509_privkey_import(key, &d, GNUTLS_X509_FMT_PEM) : rc;
     rc = rc == 0 ? gnutls_x509_crl_init(&crl) : rc;
-    rc = rc == 0 ? fill(crl, cert, list) : rc;
+    rc = rc == 0 ? fill_crl(crl, cert, list) : rc;
     rc = rc == 0 ? gnutls_x509_crl_sign2(crl, cert, key, GNUTLS_DIG_SHA256, 0) : rc;
     rc = rc == 0 ? gnutls_x509_crl_export2(crl, GNUTLS_X509_FMT_PEM, pem) : rc;
     gnutls_x509_crl_deinit(crl);
@@ -140,7 +141,7 @@ int pki_revoke(const struct pki_pair *ca, const char *list, char **crl, struct e
 
     *crl = NULL;
     for (enum pki_part part = 0; part < PKI_PARTS && rc == 0; part++) {
-        rc = make_part(ca, part, list, &pem[part]);
+        rc = create_crl_part(ca, part, list, &pem[part]);
     }
     if (rc == 0 && asprintf(crl, "%.*s%.*s", (int)pem[0].size, (const char *)pem[0].data, (int)pem[1].size,
                             (const char *)pem[1].data) < 0) {

@@ -14,11 +14,11 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define IPC_CLIENTS_MAX   64
-#define IPC_STRANGERS_MAX 16 /* sockets of non-root users, including those not yet authenticated */
-#define IPC_FLIGHT_MAX    16 /* unanswered requests per client; a read-only client may have 1 */
-#define IPC_RETRY_MS      2
-#define IPC_RETRIES_MAX   15000 /* then a client that does not read its response is disconnected */
+#define IPC_CLIENTS_MAX  64
+#define IPC_NON_ROOT_MAX 16 /* sockets of non-root users, including those not yet authenticated */
+#define IPC_PENDING_MAX  16 /* unanswered requests per client; a read-only client may have 1 */
+#define IPC_RETRY_MS     2
+#define IPC_RETRIES_MAX  15000 /* then a client that does not read its response is disconnected */
 
 struct client {
     struct ipc *ipc;
@@ -74,7 +74,7 @@ static struct ucred peer_of(int fd)
     return peer;
 }
 
-static bool is_stranger(int fd)
+static bool is_non_root_peer(int fd)
 {
     const struct ucred peer = peer_of(fd);
 
@@ -84,19 +84,19 @@ static bool is_stranger(int fd)
 /* Limits the sockets of non-root users. libqb waits indefinitely for a client's handshake before it calls
  * on_accept(). Unauthorized users could otherwise exhaust the daemon's descriptors, so that no agent could
  * start. */
-static bool is_one_too_many(int fd)
+static bool exceeds_non_root_limit(int fd)
 {
     unsigned strangers = 0;
     GHashTableIter i;
     gpointer other;
 
-    if (is_stranger(fd)) {
+    if (is_non_root_peer(fd)) {
         g_hash_table_iter_init(&i, the_ipc->polls);
         while (g_hash_table_iter_next(&i, &other, NULL)) {
-            strangers += is_stranger(GPOINTER_TO_INT(other));
+            strangers += is_non_root_peer(GPOINTER_TO_INT(other));
         }
     }
-    return strangers >= IPC_STRANGERS_MAX;
+    return strangers >= IPC_NON_ROOT_MAX;
 }
 
 static int32_t poll_add(enum qb_loop_priority priority, int32_t fd, int32_t events, void *data,
@@ -105,7 +105,7 @@ static int32_t poll_add(enum qb_loop_priority priority, int32_t fd, int32_t even
     struct poll_fd *p;
 
     (void)priority;
-    if (is_one_too_many(fd)) {
+    if (exceeds_non_root_limit(fd)) {
         return -EAGAIN;
     }
     p = g_new0(struct poll_fd, 1);
@@ -165,7 +165,7 @@ static int32_t poll_job(enum qb_loop_priority priority, void *data, qb_loop_job_
 
 /* Checks the groups that the kernel recorded when the client connected. The client cannot forge them, and
  * no user database lookup can block the daemon. */
-static bool is_member(int fd, gid_t gid, gid_t group)
+static bool peer_is_in_group(int fd, gid_t gid, gid_t group)
 {
     socklen_t len = 0;
     gid_t *groups;
@@ -187,7 +187,7 @@ static int32_t on_accept(qb_ipcs_connection_t *c, uid_t uid, gid_t gid)
 {
     (void)c;
     the_ipc->looks = uid != 0;
-    if (uid != 0 && (the_ipc->c.lookers == 0 || !is_member(the_ipc->ready, gid, the_ipc->c.lookers))) {
+    if (uid != 0 && (the_ipc->c.lookers == 0 || !peer_is_in_group(the_ipc->ready, gid, the_ipc->c.lookers))) {
         log_notice("refused a client connection from unauthorized user ID %u", (unsigned)uid);
         return -EACCES;
     }
@@ -203,7 +203,7 @@ static void on_created(qb_ipcs_connection_t *c)
     cl->setup = the_ipc->polled; /* libqb 2 adds this socket last */
     cl->looks = the_ipc->looks;  /* set by the preceding on_accept() */
     if (!cl->looks) {
-        login_of(peer_of(cl->setup).pid, cl->user);
+        login_name(peer_of(cl->setup).pid, cl->user);
     }
     g_queue_init(&cl->out);
     cl->ipc->clients++;
@@ -252,7 +252,7 @@ static gboolean on_drop(gpointer data)
 
 /* Disconnects from an idle callback, because libqb still uses the connection after the request handler
  * returns. */
-static void drop(struct client *cl)
+static void schedule_disconnect(struct client *cl)
 {
     if (!cl->drop) {
         cl->drop = g_idle_add_full(G_PRIORITY_DEFAULT, on_drop, cl, NULL);
@@ -263,30 +263,30 @@ static void drop(struct client *cl)
 
 /* Detects a client that disconnected before its first response. libqb connects back to the client for that
  * response, and would block the daemon for a second (_finish_connecting() in 2.0.6). */
-static bool is_gone(const struct client *cl)
+static bool client_has_disconnected(const struct client *cl)
 {
     struct pollfd p = {.fd = cl->setup};
 
     return !cl->answered && poll(&p, 1, 0) > 0;
 }
 
-static bool send_one(struct client *cl, GBytes *b, ssize_t *result)
+static bool send_fragment(struct client *cl, GBytes *b, ssize_t *result)
 {
     gsize len;
     const void *data = g_bytes_get_data(b, &len);
 
-    *result = is_gone(cl) ? -ENOTCONN : qb_ipcs_response_send(cl->c, data, len);
+    *result = client_has_disconnected(cl) ? -ENOTCONN : qb_ipcs_response_send(cl->c, data, len);
     cl->answered = cl->answered || *result >= 0;
     return *result >= 0;
 }
 
 /* Sends the queued responses. Returns false if the client is being disconnected. */
-static bool flush(struct client *cl)
+static bool flush_responses(struct client *cl)
 {
     ssize_t n = 0;
 
     while (!g_queue_is_empty(&cl->out)) {
-        if (!send_one(cl, g_queue_peek_head(&cl->out), &n)) {
+        if (!send_fragment(cl, g_queue_peek_head(&cl->out), &n)) {
             break;
         }
         g_bytes_unref(g_queue_pop_head(&cl->out));
@@ -297,7 +297,7 @@ static bool flush(struct client *cl)
     }
     if (n < 0) {
         log_info("disconnected a client because sending its response failed: %s", strerror((int)-n));
-        drop(cl);
+        schedule_disconnect(cl);
         return false;
     }
     return true;
@@ -308,7 +308,7 @@ static gboolean on_retry(gpointer data)
     struct client *cl = data;
 
     cl->retry = 0;
-    if (flush(cl) && !g_queue_is_empty(&cl->out)) {
+    if (flush_responses(cl) && !g_queue_is_empty(&cl->out)) {
         cl->retry = g_timeout_add(IPC_RETRY_MS, on_retry, cl);
     }
     return G_SOURCE_REMOVE;
@@ -338,7 +338,7 @@ static void queue_answer(struct client *cl, const char *text)
         text += n;
         left -= n;
     }
-    if (!cl->retry && !cl->drop && flush(cl) && !g_queue_is_empty(&cl->out)) {
+    if (!cl->retry && !cl->drop && flush_responses(cl) && !g_queue_is_empty(&cl->out)) {
         cl->retry = g_timeout_add(IPC_RETRY_MS, on_retry, cl);
     }
 }
@@ -374,9 +374,9 @@ static int32_t on_message(qb_ipcs_connection_t *c, void *data, size_t size)
         return 0;
     }
     if (size < sizeof *head || head->id != IPC_REQUEST_ID || head->size < (int32_t)sizeof *head ||
-        (size_t)head->size > size || cl->flight >= (cl->looks ? 1 : IPC_FLIGHT_MAX)) {
+        (size_t)head->size > size || cl->flight >= (cl->looks ? 1 : IPC_PENDING_MAX)) {
         log_info("disconnected a client that sent an invalid request or too many requests at a time");
-        drop(cl); /* a negative return value would only make libqb retry */
+        schedule_disconnect(cl); /* a negative return value would only make libqb retry */
         return 0;
     }
     request = g_new(uint64_t, 1);

@@ -9,7 +9,8 @@
 #include "service/handler.h"
 
 /* Records an error if a constraint holds now (`was`) but would not hold after the change (`is`). */
-static void compare(struct call *c, const struct time_order *was, const struct time_order *is)
+static void check_order_kept(struct call *c, const struct timing_constraint *was,
+                             const struct timing_constraint *is)
 {
     if (was->holds && !is->holds) {
         timing_err(is, errs_next(c->all));
@@ -23,20 +24,20 @@ int keep_times_of_cluster(struct call *c)
     const struct options *was = &s->opt;
     uint32_t ring = shell_ring_ms(c->ctx->shell);
     struct options is = *was;
-    struct time_order a, b;
+    struct timing_constraint a, b;
 
     for (unsigned i = 0; i < c->event.kvs; i++) {
         if (options_set(&is, s->level, c->event.kv[i].key, c->event.kv[i].value, NULL) != 0) {
             return 0; /* the core rejects the invalid option */
         }
     }
-    timing_quorum(&a, was->no_quorum_timeout_ms, ring);
-    timing_quorum(&b, is.no_quorum_timeout_ms, ring);
+    timing_check_quorum(&a, was->no_quorum_timeout_ms, ring);
+    timing_check_quorum(&b, is.no_quorum_timeout_ms, ring);
     if (ring != 0) {
-        compare(c, &a, &b);
+        check_order_kept(c, &a, &b);
     }
-    timing_grace(&a, was->restart_grace_ms);
-    timing_grace(&b, is.restart_grace_ms);
-    compare(c, &a, &b);
+    timing_check_grace(&a, was->restart_grace_ms);
+    timing_check_grace(&b, is.restart_grace_ms);
+    check_order_kept(c, &a, &b);
     return c->all->n > 0 ? RC_REFUSED : 0;
 }

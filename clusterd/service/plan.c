@@ -68,7 +68,7 @@ static struct json_object *name_or_null(const struct state *s, uint32_t id)
 }
 
 /* Adds the forecast for the VM's migration. The values are null unless the migration is part of a drain. */
-static void put_times(const struct plan *p, const char *name, struct json_object *row)
+static void put_forecast(const struct plan *p, const char *name, struct json_object *row)
 {
     const struct vm *vm = state_vm(p->s, name);
     const struct op *o = vm != NULL ? state_op(p->s, vm->op) : NULL,
@@ -94,7 +94,7 @@ static void add_hinted_row(struct plan *p, const char *vm, uint32_t from, uint32
     put_text(row, "why", why);
     put_bool(row, "refused", how == NULL);
     put_json(row, "hint", hint != NULL ? json_object_new_string(hint) : NULL);
-    put_times(p, vm, row);
+    put_forecast(p, vm, row);
     append_json(p->rows, row);
 }
 
@@ -117,7 +117,7 @@ static bool has_row(const struct plan *p, const char *vm)
     return false;
 }
 
-static int apply(struct plan *p, struct event *e, struct applied *out)
+static int apply_to_copy(struct plan *p, struct event *e, struct applied *out)
 {
     const struct node *self = state_node(p->s, p->world.self);
 
@@ -137,13 +137,13 @@ int plan_command(struct plan *p, struct event *e, struct err *err)
 
     if (e->kind == EV_CMD_VM_MIGRATE) {
         p->migrates = true;
-        p->mode = migrate_mode_asked(e);
+        p->mode = migrate_requested_mode(e);
         text_copy(e->by, sizeof e->by, "dry run"); /* an operator's --to is binding */
         if (event_put(e, "restart", "yes") != 0) {
             return err_set(err, RC_NO_MEMORY, "out of memory");
         }
     }
-    if (apply(p, e, &out) != 0) {
+    if (apply_to_copy(p, e, &out) != 0) {
         *err = out.err;
     }
     return out.rc;
@@ -172,7 +172,7 @@ static void add_migration_row(struct plan *p, const struct vm *vm, const struct 
 }
 
 /* Adds a row if the decision moves or stops a VM, or ends its migration unsuccessfully. */
-static void note(struct plan *p, const struct event *e)
+static void add_decision_row(struct plan *p, const struct event *e)
 {
     const struct op *ended = e->kind == EV_OP_END ? state_op(p->s, e->id) : NULL;
     const struct vm *vm =
@@ -197,7 +197,7 @@ static void note(struct plan *p, const struct event *e)
 }
 
 /* Adds a row, with the reason, for each VM that could not leave the drained nodes. */
-static void add_rest(struct plan *p, node_set drained)
+static void add_blocked_rows(struct plan *p, node_set drained)
 {
     struct waits *waits = core_waits_new(p->s, &p->world);
 
@@ -216,7 +216,7 @@ static void add_rest(struct plan *p, node_set drained)
 
 /* Returns the node whose drain this decision aborts, or an empty set. The reasons why its VMs are blocked
  * must be collected before the decision is applied. */
-static node_set gives_up(const struct plan *p, const struct event *e)
+static node_set aborted_drain_node(const struct plan *p, const struct event *e)
 {
     const struct op *o = e->kind == EV_OP_END && e->num != OPS_DONE ? state_op(p->s, e->id) : NULL;
 
@@ -233,22 +233,22 @@ struct json_object *plan_finish(struct plan *p, node_set drained)
         (void)core_decide(p->s, &p->world, &d);
         n = d.n;
         for (unsigned i = 0; i < n; i++) {
-            ended |= gives_up(p, &d.e[i]);
+            ended |= aborted_drain_node(p, &d.e[i]);
         }
         if (ended != 0) {
-            add_rest(p, ended);
+            add_blocked_rows(p, ended);
         }
         for (unsigned i = 0; i < n; i++) {
             struct applied out;
 
-            note(p, &d.e[i]);
-            (void)apply(p, &d.e[i], &out);
+            add_decision_row(p, &d.e[i]);
+            (void)apply_to_copy(p, &d.e[i], &out);
         }
         decisions_fini(&d);
         if (n == 0) {
             break;
         }
     }
-    add_rest(p, drained);
+    add_blocked_rows(p, drained);
     return json_object_get(p->rows);
 }

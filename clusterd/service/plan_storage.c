@@ -16,7 +16,7 @@
 #include "core/volume/storage_driver.h"
 #include "service/view_impl.h"
 
-static const char *how(const struct vm *vm)
+static const char *describe_copy_mode(const struct vm *vm)
 {
     if (vm->claims == 0) {
         return "the VM is off, so its files are simply copied";
@@ -29,8 +29,8 @@ static const char *how(const struct vm *vm)
 
 /* A source disk that the cluster did not create is not deleted after the move. Returns how the operator
  * can remove it, or NULL if no manual removal is needed. */
-static const char *stays(const struct vm *vm, const struct volume *from, const char *path,
-                         char out[PATH_SIZE + 16])
+static const char *manual_removal_hint(const struct vm *vm, const struct volume *from, const char *path,
+                                       char out[PATH_SIZE + 16])
 {
     char ours[NAME_SIZE + 8];
 
@@ -49,9 +49,10 @@ static const char *stays(const struct vm *vm, const struct volume *from, const c
 }
 
 /* Describes how the target disk is created, and why. Returns NULL for a plain file-to-file copy. */
-static const char *method(const struct vm_copied *f, const struct volume *to, char out[TEXT_SIZE + PATH_SIZE])
+static const char *describe_target_method(const struct vm_copied *f, const struct volume *to,
+                                          char out[TEXT_SIZE + PATH_SIZE])
 {
-    if (to == NULL || (!disk_is_bare(f->from) && !disk_is_bare(f->to))) {
+    if (to == NULL || (!disk_is_device_or_network(f->from) && !disk_is_device_or_network(f->to))) {
         return NULL;
     }
     if (disk_is_named_target(f->to)) {
@@ -79,7 +80,8 @@ static const char *firmware_method(const struct plan *p, const struct vm *vm, co
     struct decide d;
 
     (void)snprintf(inside, sizeof inside, "%s/", f->from);
-    if (vm->claims == 0 || f->is != COPIED_NOT || disk_is_bare(f->from) || strstr(vm->xml, inside) == NULL) {
+    if (vm->claims == 0 || f->is != COPIED_NOT || disk_is_device_or_network(f->from) ||
+        strstr(vm->xml, inside) == NULL) {
         return NULL;
     }
     if (p->s->level >= STORAGE_FIRMWARE_LEVEL && (o->to == 0 || o->to == vm->claim[0].node)) {
@@ -95,7 +97,7 @@ static const char *firmware_method(const struct plan *p, const struct vm *vm, co
                  "keeps them open; to move them now, add --to NODE";
 }
 
-static struct json_object *files_of(const struct plan *p, const struct vm *vm, const struct op *op)
+static struct json_object *list_copied_files(const struct plan *p, const struct vm *vm, const struct op *op)
 {
     const struct state *s = p->s;
     const struct vm_copy *c = vm->copy;
@@ -110,8 +112,9 @@ static struct json_object *files_of(const struct plan *p, const struct vm *vm, c
         view_put_text(o, "path", c->file[i].from);
         view_put_text(o, "from", from != NULL ? from->name : NULL);
         view_put_text(o, "to", to != NULL ? to->name : NULL);
-        view_put_text(o, "stays", stays(vm, from, c->file[i].from, how_to));
-        view_put_text(o, "method", firmware != NULL ? firmware : method(&c->file[i], to, text));
+        view_put_text(o, "stays", manual_removal_hint(vm, from, c->file[i].from, how_to));
+        view_put_text(o, "method",
+                      firmware != NULL ? firmware : describe_target_method(&c->file[i], to, text));
         append_json(list, o);
     }
     return list;
@@ -133,11 +136,11 @@ void plan_storage(struct plan *p, const char *name)
     view_put_text(row, "from", state_node(p->s, from) != NULL ? p->s->node[from].name : NULL);
     view_put_text(row, "to", state_node(p->s, o->to) != NULL ? p->s->node[o->to].name : NULL);
     view_put_text(row, "how", op_row(o->kind)->word);
-    view_put_text(row, "why", how(vm));
+    view_put_text(row, "why", describe_copy_mode(vm));
     view_put_bool(row, "refused", false);
     view_put_text(row, "hint", NULL);
     view_put_int(row, "limit", copy_limit(p->s, vm->copy));
-    view_put(row, "files", files_of(p, vm, o));
+    view_put(row, "files", list_copied_files(p, vm, o));
     append_json(p->rows, row);
 }
 

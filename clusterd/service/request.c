@@ -94,7 +94,7 @@ static struct json_object *take_adapted(struct request_ctx *ctx, uint64_t reques
     return adapted;
 }
 
-static struct json_object *succeeded(struct json_object *result)
+static struct json_object *success_response(struct json_object *result)
 {
     struct json_object *o = answer_wrap("rc", json_object_new_int(0));
 
@@ -127,7 +127,7 @@ struct json_object *request_answer(struct request_ctx *ctx, uint64_t request_id,
     if (adapted != NULL) {
         put_json(result, "adapted", adapted);
     }
-    return succeeded(result);
+    return success_response(result);
 }
 
 /* Sets c->command and returns its handler. Returns NULL and sets c->err if the request is invalid. */
@@ -158,7 +158,7 @@ static const struct handler *find_command(struct call *c, struct json_object *re
 }
 
 /* Allows a non-root client only read-only commands, without arguments that reveal secrets. */
-static int check_right(struct call *c)
+static int check_permission(struct call *c)
 {
     bool may = c->command->look;
 
@@ -190,8 +190,8 @@ static int send_event(struct call *c, uint64_t request_id)
     return 0;
 }
 
-static int carry_out(struct call *c, struct json_object *request, uint64_t request_id,
-                     struct json_object **result)
+static int dispatch_request(struct call *c, struct json_object *request, uint64_t request_id,
+                            struct json_object **result)
 {
     struct json_object *args = NULL;
     const struct handler *handler = find_command(c, request);
@@ -204,7 +204,7 @@ static int carry_out(struct call *c, struct json_object *request, uint64_t reque
         return err_set(c->err, RC_USAGE, "'args' of '%s' is not a JSON object", c->command->name);
     }
     c->args = args ? json_object_get(args) : json_object_new_object();
-    rc = check_right(c);
+    rc = check_permission(c);
     rc = rc != 0 ? rc : request_check(c);
     if (rc != 0) {
         return rc;
@@ -234,13 +234,13 @@ int request_handle(struct request_ctx *ctx, struct json_object *request, uint64_
     view_init(&c.view, ctx->shell);
     c.view.read_only = ctx->looks;
     event_init(&c.event, EV_NONE);
-    rc = carry_out(&c, request, request_id, &result);
+    rc = dispatch_request(&c, request, request_id, &result);
     event_fini(&c.event);
     json_object_put(c.args);
     json_object_put(c.adapted);
     if (rc == REQUEST_DEFERRED) {
         return REQUEST_DEFERRED;
     }
-    *answer = rc == 0 ? succeeded(result) : all.n > 0 ? request_errors(&all) : request_error(rc, &err);
+    *answer = rc == 0 ? success_response(result) : all.n > 0 ? request_errors(&all) : request_error(rc, &err);
     return 0;
 }

@@ -17,7 +17,7 @@
 #define SHARED_LEVEL 7 /* older agents cannot import a disk in place */
 
 /* Extracts HOST from a URI such as "qemu+ssh://user@HOST:22/system". */
-static void host_of(const char *uri, char out[NAME_SIZE])
+static void uri_host(const char *uri, char out[NAME_SIZE])
 {
     const char *at = strstr(uri, "://"), *user;
     size_t n;
@@ -30,11 +30,11 @@ static void host_of(const char *uri, char out[NAME_SIZE])
 }
 
 /* Refuses a source host that is a node of this cluster, because its VMs can be added without a migration. */
-static int check_host(struct call *c, const char *uri)
+static int check_host_is_external(struct call *c, const char *uri)
 {
     char host[NAME_SIZE];
 
-    host_of(uri, host);
+    uri_host(uri, host);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(c->view.s, id);
 
@@ -130,7 +130,7 @@ int arriving_init(struct arriving *from, struct call *c, struct admission *in)
         from->arrival.context = c;
     }
     in->arrival = &from->arrival;
-    return check_host(c, uri) != 0 ? c->err->rc : read_networks(from, c);
+    return check_host_is_external(c, uri) != 0 ? c->err->rc : read_networks(from, c);
 }
 
 void arriving_fini(struct arriving *from)

@@ -10,7 +10,7 @@ static int q_status(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int q_news(struct call *c, struct json_object **result)
+static int q_status_changes(struct call *c, struct json_object **result)
 {
     *result = view_news(&c->view, arg_text(c, "after"));
     return 0;
@@ -23,7 +23,7 @@ static int q_quorum(struct call *c, struct json_object **result)
 }
 
 /* Calls the shell directly instead of proposing an event, because the cluster has no quorum yet. */
-static int create(struct call *c, struct json_object **result)
+static int do_cluster_create(struct call *c, struct json_object **result)
 {
     int rc = shell_create(c->ctx->shell, c->err);
 
@@ -46,7 +46,7 @@ static node_set arg_members(struct call *c, const char *key)
 }
 
 /* Starts forcing quorum (A16). The client polls `quorum` for the result. */
-static int force(struct call *c, struct json_object **result)
+static int do_quorum_force(struct call *c, struct json_object **result)
 {
     int rc = shell_force(c->ctx->shell, arg_members(c, "nodes"), arg_members(c, "alive"), c->ctx->by, c->err);
 
@@ -64,7 +64,7 @@ static int force(struct call *c, struct json_object **result)
 
 /* Returns true if no reachable node may be running the VM. `claimed` selects VMs with a claim on an absent
  * node (true), or VMs without any claim (false). */
-static bool is_elsewhere(const struct view *v, const struct vm *vm, bool claimed)
+static bool has_no_reachable_claim(const struct view *v, const struct vm *vm, bool claimed)
 {
     for (unsigned i = 0; i < vm->claims; i++) {
         if ((v->world.ring & NODE_BIT(vm->claim[i].node)) != 0) {
@@ -81,7 +81,7 @@ static void add_images(const struct view *v, const struct volume *vol, bool clai
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
 
-        for (unsigned k = 0; k < vm->disks && is_elsewhere(v, vm, claimed); k++) {
+        for (unsigned k = 0; k < vm->disks && has_no_reachable_claim(v, vm, claimed); k++) {
             size_t len = strlen(vm->disk[k]);
 
             if (len <= *left && vm_volume(v->s, vm->disk[k]) == vol) {
@@ -125,7 +125,7 @@ static struct json_object *life_request(const struct view *v)
     return request;
 }
 
-static int q_life(struct call *c, struct json_object **result)
+static int q_signs_of_life(struct call *c, struct json_object **result)
 {
     AUTO_JSON struct json_object *request = life_request(&c->view);
 
@@ -165,7 +165,7 @@ static int c_disarm(struct call *c, struct json_object **result)
     return ms == 0 ? 0 : event_putf(&c->event, "for_ms", "%llu", (unsigned long long)ms);
 }
 
-static int c_nothing(struct call *c, struct json_object **result)
+static int c_arm(struct call *c, struct json_object **result)
 {
     (void)c, (void)result;
     return 0;
@@ -173,14 +173,14 @@ static int c_nothing(struct call *c, struct json_object **result)
 
 const struct handler cluster_handlers[] = {
     {"status", EV_NONE, q_status},
-    {"status news", EV_NONE, q_news},
+    {"status news", EV_NONE, q_status_changes},
     {"quorum", EV_NONE, q_quorum},
-    {"cluster create", EV_NONE, create},
-    {"quorum force", EV_NONE, force},
-    {"quorum life", EV_NONE, q_life},
+    {"cluster create", EV_NONE, do_cluster_create},
+    {"quorum force", EV_NONE, do_quorum_force},
+    {"quorum life", EV_NONE, q_signs_of_life},
     {"option list", EV_NONE, q_option_list},
     {"option set", EV_CMD_OPTION_SET, c_option_set},
     {"disarm", EV_CMD_DISARM, c_disarm},
-    {"arm", EV_CMD_ARM, c_nothing},
+    {"arm", EV_CMD_ARM, c_arm},
     {.name = NULL},
 };

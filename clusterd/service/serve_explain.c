@@ -96,7 +96,7 @@ static int answer_end(struct call *c, struct answer *a, struct json_object *o, c
     return rc;
 }
 
-static void say_end(const struct view *v, const struct vm *vm, const struct explanation *e)
+static void explain_unexpected_stop(const struct view *v, const struct vm *vm, const struct explanation *e)
 {
     const struct node *n = state_node(v->s, vm->end.node);
     bool off = vm->claims == 0 && vm->stop.time_ms <= vm->end.time_ms;
@@ -109,7 +109,7 @@ static void say_end(const struct view *v, const struct vm *vm, const struct expl
     }
 }
 
-static void say_stop(const struct vm *vm, const struct explanation *e)
+static void explain_stop_request(const struct vm *vm, const struct explanation *e)
 {
     char when[32];
 
@@ -119,7 +119,7 @@ static void say_stop(const struct vm *vm, const struct explanation *e)
     }
 }
 
-static void say_guest(const struct vm *vm, const struct explanation *e)
+static void explain_guest_state(const struct vm *vm, const struct explanation *e)
 {
     char when[32];
 
@@ -141,10 +141,10 @@ static int q_explain_vm(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
     e = answer_begin(&a, v);
-    say_stop(vm, &e);
-    say_end(v, vm, &e);
+    explain_stop_request(vm, &e);
+    explain_unexpected_stop(v, vm, &e);
     explain_vm(v->s, &v->world, vm, &e);
-    say_guest(vm, &e);
+    explain_guest_state(vm, &e);
     view_explain_awaited(v, vm_claim_set(vm), &e);
     o = json_object_new_object();
     view_put_text(o, "vm", vm->name);

@@ -14,7 +14,7 @@ struct reports {
     node_set nodes, reported;
 };
 
-static struct reports reports_of(const struct state *s)
+static struct reports collect_feature_reports(const struct state *s)
 {
     struct reports r = {.nodes = 0};
 
@@ -43,13 +43,15 @@ static int resolve_alias(struct call *c, struct domain_vm *d, const struct repor
         return 0;
     }
     if (r->reported != r->nodes) { /* the type might be too new for the other nodes */
-        adapt_say(&d->adapted,
-                  "machine type '%s' stays an alias, because the machine types of %s are not known yet; "
-                  "to choose a type later: clusterctl vm set %s machine=cluster",
-                  alias, view_names_text(&c->view, r->nodes & ~r->reported, names, sizeof names), d->name);
+        adapt_report_change(
+            &d->adapted,
+            "machine type '%s' stays an alias, because the machine types of %s are not known yet; "
+            "to choose a type later: clusterctl vm set %s machine=cluster",
+            alias, view_names_text(&c->view, r->nodes & ~r->reported, names, sizeof names), d->name);
         return 0;
     }
-    adapt_say(&d->adapted, "machine type '%s' is now '%s', the newest that all nodes have", alias, type);
+    adapt_report_change(&d->adapted, "machine type '%s' is now '%s', the newest that all nodes have", alias,
+                        type);
     return replace_machine(c, d, type);
 }
 
@@ -67,20 +69,21 @@ static int replace_missing(struct call *c, struct domain_vm *d, const struct rep
     if (!machine_newest(&d->domain, machine_alias(had), r->offers, NODES_MAX, type)) {
         return 0;
     }
-    adapt_say(&d->adapted,
-              "machine type '%s' is not available on any node, so the VM now has '%s'; the guest may detect "
-              "new hardware",
-              had, type);
+    adapt_report_change(
+        &d->adapted,
+        "machine type '%s' is not available on any node, so the VM now has '%s'; the guest may detect "
+        "new hardware",
+        had, type);
     return replace_machine(c, d, type);
 }
 
 int features_resolve_machine(struct call *c, struct domain_vm *d)
 {
-    const struct reports r = reports_of(c->view.s);
+    const struct reports r = collect_feature_reports(c->view.s);
     bool has_memory = d->runs || arg_get(c, "from_uri") != NULL || arg_number(c, "saved", 0) != 0;
     char type[OFFER_SIZE];
 
-    machine_of(d->domain.tree, type);
+    machine_type_of(d->domain.tree, type);
     if (has_memory || machine_alias(type) == NULL || strlen(d->domain.xml) + NAME_SIZE > ADMIT_XML_MAX) {
         return 0;
     }
@@ -92,12 +95,12 @@ int features_resolve_machine(struct call *c, struct domain_vm *d)
 
 int features_set_machine(struct call *c, struct domain *d, const char *value)
 {
-    const struct reports r = reports_of(c->view.s);
+    const struct reports r = collect_feature_reports(c->view.s);
     bool cluster = strcmp(value, "cluster") == 0;
     char type[OFFER_SIZE];
     const char *alias;
 
-    machine_of(d->tree, type);
+    machine_type_of(d->tree, type);
     alias = machine_alias(type);
     if (!cluster && (machine_alias(value) == NULL || strlen(value) >= NAME_SIZE)) {
         return err_set(
@@ -135,9 +138,9 @@ int features_set_machine(struct call *c, struct domain *d, const char *value)
 
 /* ---- missing features ---- */
 
-void features_tell(struct call *c, struct domain_vm *d)
+void features_warn_missing(struct call *c, struct domain_vm *d)
 {
-    const struct reports r = reports_of(c->view.s);
+    const struct reports r = collect_feature_reports(c->view.s);
 
     for (enum feature f = 0; f < FEATURES; f++) {
         struct missing_feature m;
@@ -150,11 +153,11 @@ void features_tell(struct call *c, struct domain_vm *d)
             }
         }
         if (lacking == r.nodes && lacking != 0) {
-            adapt_say(&d->adapted, "%s is not available on any node, so the VM cannot start; %s", m.what,
-                      m.remedy);
+            adapt_report_change(&d->adapted, "%s is not available on any node, so the VM cannot start; %s",
+                                m.what, m.remedy);
         } else if (lacking != 0) {
-            adapt_say(&d->adapted, "%s is not available on %s, so the VM cannot run there; %s", m.what,
-                      view_names_text(&c->view, lacking, names, sizeof names), m.remedy);
+            adapt_report_change(&d->adapted, "%s is not available on %s, so the VM cannot run there; %s",
+                                m.what, view_names_text(&c->view, lacking, names, sizeof names), m.remedy);
         }
     }
 }

@@ -12,7 +12,7 @@ int features_resolve_machine(struct call *c, struct domain_vm *d);
 /* Implements `vm set VM machine=VALUE`. Changes the XML tree; the caller must call domain_renew(). */
 int features_set_machine(struct call *c, struct domain *d, const char *value);
 /* Adds a line to d->adapted for each feature that some nodes lack. */
-void features_tell(struct call *c, struct domain_vm *d);
+void features_warn_missing(struct call *c, struct domain_vm *d);
 /* Adds each node's missing features to the vm-add event, so that the first start need not wait for the
  * nodes' own checks. */
 int features_fill(struct call *c, const struct domain *d);

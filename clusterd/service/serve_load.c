@@ -8,7 +8,7 @@
 
 /* ---- load ---- */
 
-static struct json_object *row_of(const char *name, const struct load_series *series, bool of_node)
+static struct json_object *load_row(const char *name, const struct load_series *series, bool of_node)
 {
     struct json_object *o = json_object_new_object();
 
@@ -27,7 +27,7 @@ static struct json_object *all_loads(const struct view *v)
         const struct node *n = state_node(v->s, id);
 
         if (n != NULL && (series = view_node_series(v, n)) != NULL) {
-            row = row_of(n->name, series, true);
+            row = load_row(n->name, series, true);
             view_put_int(row, "cpus", n->cpus);
             append_json(nodes, row);
         }
@@ -36,7 +36,7 @@ static struct json_object *all_loads(const struct view *v)
         const struct vm *vm = v->s->vm[i];
 
         if ((series = view_vm_series(v, vm)) != NULL) {
-            row = row_of(vm->name, series, false);
+            row = load_row(vm->name, series, false);
             view_put_int(row, "cpus", vm->cpus);
             view_put(row, "node", view_node_name(v, vm_where(v->s, vm)));
             append_json(vms, row);
@@ -49,7 +49,7 @@ static struct json_object *all_loads(const struct view *v)
 }
 
 /* Lists the half-hour averages that have samples, oldest first. */
-static struct json_object *history_of(const struct loads *l, const struct load_series *series, bool of_node)
+static struct json_object *load_history(const struct loads *l, const struct load_series *series, bool of_node)
 {
     struct json_object *list = json_object_new_array();
 
@@ -77,15 +77,15 @@ static int q_load(struct call *c, struct json_object **result)
     if (name != NULL && vm == NULL) {
         return refuse_unknown(c, "VM", name);
     }
-    *result = vm != NULL  ? history_of(l, load_of_vm(l, vm), false)
-              : n != NULL ? history_of(l, l != NULL ? &l->node[n->id].series : NULL, true)
+    *result = vm != NULL  ? load_history(l, load_of_vm(l, vm), false)
+              : n != NULL ? load_history(l, l != NULL ? &l->node[n->id].series : NULL, true)
                           : all_loads(&c->view);
     return 0;
 }
 
 /* ---- balancing and power saving ---- */
 
-#define NOBODY_WAITS "no VM waits for CPU or memory"
+#define NO_CONTENTION_TEXT "no VM waits for CPU or memory"
 
 static int q_balance_plan(struct call *c, struct json_object **result)
 {
@@ -104,7 +104,7 @@ static int q_balance_plan(struct call *c, struct json_object **result)
     view_put(o, "to", view_node_name(v, advice.to));
     view_put_text(o, "why",
                   advice.why[0] != '\0' ? advice.why
-                  : measured            ? NOBODY_WAITS
+                  : measured            ? NO_CONTENTION_TEXT
                                         : "the load is not measured yet");
     *result = answer_wrap("balance", o);
     return 0;
@@ -117,9 +117,9 @@ static int c_balance(struct call *c, struct json_object **result)
     (void)result;
     balance_advise(c->view.s, &c->view.world, true, &advice);
     if (advice.kind != ADVICE_MIGRATE) {
-        return err_set(c->err, RC_REFUSED, "%s", advice.why[0] != '\0' ? advice.why : NOBODY_WAITS);
+        return err_set(c->err, RC_REFUSED, "%s", advice.why[0] != '\0' ? advice.why : NO_CONTENTION_TEXT);
     }
-    return balance_fill(&advice, &c->event);
+    return balance_fill_event(&advice, &c->event);
 }
 
 static int c_node_sleep(struct call *c, struct json_object **result)
@@ -156,7 +156,7 @@ static struct json_object *int_or_null(bool known, int64_t value)
     return known ? json_object_new_int64(value) : NULL;
 }
 
-static int q_where(struct call *c, struct json_object **result)
+static int q_explain_where(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     const struct vm *vm = state_vm(v->s, arg_text(c, "vm"));
@@ -168,7 +168,7 @@ static int q_where(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
     list = json_object_new_array();
-    n = outlook_where(v->s, &v->world, vm, rank);
+    n = outlook_rank_nodes(v->s, &v->world, vm, rank);
     for (const struct node_rank *r = rank; r < rank + n; r++) {
         struct json_object *o = json_object_new_object();
 
@@ -204,7 +204,7 @@ static void on_failover(void *ctx, const struct vm_failover *f)
     append_json(all->list, o);
 }
 
-static int q_if_lost(struct call *c, struct json_object **result)
+static int q_explain_if_lost(struct call *c, struct json_object **result)
 {
     const struct view *v = &c->view;
     const struct node *n = arg_node(c, "node");
@@ -242,7 +242,7 @@ const struct handler load_handlers[] = {
     {"balance", EV_CMD_VM_MIGRATE, c_balance},
     {"node sleep", EV_CMD_NODE_DRAIN, c_node_sleep},
     {"node wake", EV_CMD_NODE_WAKE, c_node_wake},
-    {"explain where", EV_NONE, q_where},
-    {"explain loss", EV_NONE, q_if_lost},
+    {"explain where", EV_NONE, q_explain_where},
+    {"explain loss", EV_NONE, q_explain_if_lost},
     {.name = NULL},
 };

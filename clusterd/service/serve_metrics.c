@@ -29,7 +29,7 @@ struct families {
     struct json_object *list, *samples;
 };
 
-static void family(struct families *f, const char *name, const char *type, const char *help)
+static void begin_family(struct families *f, const char *name, const char *type, const char *help)
 {
     struct json_object *o = json_object_new_object();
 
@@ -43,7 +43,7 @@ static void family(struct families *f, const char *name, const char *type, const
 
 /* Adds a sample and returns its labels. Every sample has a cluster label, because one Prometheus server
  * may monitor several clusters. */
-static struct json_object *add(struct families *f, const char *part, struct json_object *value)
+static struct json_object *add_sample_part(struct families *f, const char *part, struct json_object *value)
 {
     struct json_object *o = json_object_new_object(), *labels = json_object_new_object();
 
@@ -56,9 +56,9 @@ static struct json_object *add(struct families *f, const char *part, struct json
 }
 
 /* Adds a sample. The variable arguments are pairs of label name and value, followed by NULL. */
-static __attribute__((sentinel)) void sample(struct families *f, uint64_t value, ...)
+static __attribute__((sentinel)) void add_sample(struct families *f, uint64_t value, ...)
 {
-    struct json_object *labels = add(f, NULL, json_object_new_int64((int64_t)value));
+    struct json_object *labels = add_sample_part(f, NULL, json_object_new_int64((int64_t)value));
     const char *label;
     va_list ap;
 
@@ -69,43 +69,44 @@ static __attribute__((sentinel)) void sample(struct families *f, uint64_t value,
     va_end(ap);
 }
 
-static void gauge(struct families *f, const char *name, const char *help, uint64_t value)
+static void add_gauge(struct families *f, const char *name, const char *help, uint64_t value)
 {
-    family(f, name, "gauge", help);
-    sample(f, value, NULL);
+    begin_family(f, name, "gauge", help);
+    add_sample(f, value, NULL);
 }
 
 /* ---- metrics of the local node ---- */
 
-static void add_own(struct families *f, bool coordinator)
+static void add_local_metrics(struct families *f, bool coordinator)
 {
     struct journal_status *j = calloc(1, sizeof *j);
 
-    family(f, "clusterd_build_info", "gauge",
-           "A label gives the version of clusterd on this node. The metric's value is always 1.");
-    sample(f, 1, "version", PACKAGE_VERSION, NULL);
-    gauge(f, "clusterd_quorate", "Whether this node has quorum.", f->v->quorate);
-    gauge(f, "clusterd_coordinator",
-          "Whether this node is the cluster coordinator. Only the coordinator exports node, VM and volume "
-          "metrics.",
-          coordinator);
+    begin_family(f, "clusterd_build_info", "gauge",
+                 "A label gives the version of clusterd on this node. The metric's value is always 1.");
+    add_sample(f, 1, "version", PACKAGE_VERSION, NULL);
+    add_gauge(f, "clusterd_quorate", "Whether this node has quorum.", f->v->quorate);
+    add_gauge(
+        f, "clusterd_coordinator",
+        "Whether this node is the cluster coordinator. Only the coordinator exports node, VM and volume "
+        "metrics.",
+        coordinator);
     if (j != NULL && f->v->journal != NULL) {
         journal_status(f->v->journal, j);
-        gauge(f, "clusterd_votes", "Number of votes present, as seen by this node.", j->present_votes);
-        gauge(f, "clusterd_votes_expected", "Total number of votes of all cluster members.", j->votes);
-        gauge(f, "clusterd_votes_needed", "Number of votes needed for quorum.", j->quorum);
-        gauge(f, "clusterd_votes_spare", "Number of votes that can be lost without losing quorum.",
-              j->present_votes > j->quorum ? j->present_votes - j->quorum : 0);
+        add_gauge(f, "clusterd_votes", "Number of votes present, as seen by this node.", j->present_votes);
+        add_gauge(f, "clusterd_votes_expected", "Total number of votes of all cluster members.", j->votes);
+        add_gauge(f, "clusterd_votes_needed", "Number of votes needed for quorum.", j->quorum);
+        add_gauge(f, "clusterd_votes_spare", "Number of votes that can be lost without losing quorum.",
+                  j->present_votes > j->quorum ? j->present_votes - j->quorum : 0);
     }
-    gauge(f, "clusterd_journal_applied_index",
-          "Index of the last entry that this node has applied from the journal (the log of cluster state "
-          "changes).",
-          f->v->s->index);
+    add_gauge(f, "clusterd_journal_applied_index",
+              "Index of the last entry that this node has applied from the journal (the log of cluster state "
+              "changes).",
+              f->v->s->index);
     free(j);
 }
 
 /* Returns a JSON number of seconds with exactly three decimals. */
-static struct json_object *seconds(uint64_t ms)
+static struct json_object *json_seconds(uint64_t ms)
 {
     char text[32];
 
@@ -113,7 +114,7 @@ static struct json_object *seconds(uint64_t ms)
     return json_object_new_double_s((double)ms / 1000, text);
 }
 
-static void add_times(struct families *f, const char *cause, const struct tally_times *t)
+static void add_recovery_histogram(struct families *f, const char *cause, const struct tally_times *t)
 {
     struct json_object *labels;
     uint64_t n = 0;
@@ -121,16 +122,16 @@ static void add_times(struct families *f, const char *cause, const struct tally_
 
     for (unsigned i = 0; i < TALLY_BOUND_COUNT; i++) {
         n += t->within[i];
-        labels = add(f, "_bucket", json_object_new_int64((int64_t)n));
+        labels = add_sample_part(f, "_bucket", json_object_new_int64((int64_t)n));
         (void)snprintf(le, sizeof le, "%u", tally_bounds[i] / 1000);
         view_put_text(labels, "cause", cause);
         view_put_text(labels, "le", le);
     }
-    labels = add(f, "_bucket", json_object_new_int64((int64_t)t->n));
+    labels = add_sample_part(f, "_bucket", json_object_new_int64((int64_t)t->n));
     view_put_text(labels, "cause", cause);
     view_put_text(labels, "le", "+Inf");
-    view_put_text(add(f, "_sum", seconds(t->ms)), "cause", cause);
-    view_put_text(add(f, "_count", json_object_new_int64((int64_t)t->n)), "cause", cause);
+    view_put_text(add_sample_part(f, "_sum", json_seconds(t->ms)), "cause", cause);
+    view_put_text(add_sample_part(f, "_count", json_object_new_int64((int64_t)t->n)), "cause", cause);
 }
 
 /* Includes counters that are 0, because Prometheus detects an increase only in an existing series. */
@@ -139,95 +140,97 @@ static void add_counters(struct families *f)
     struct tally t;
 
     shell_tally(f->v->shell, &t);
-    family(f, "clusterd_operations_ended_total", "counter",
-           "Number of operations that finished while this node was the coordinator.");
+    begin_family(f, "clusterd_operations_ended_total", "counter",
+                 "Number of operations that finished while this node was the coordinator.");
     for (unsigned k = OP_NONE + 1; k < OP_KINDS; k++) {
         for (unsigned st = OPS_DONE; st <= OPS_CANCELLED; st++) {
-            sample(f, t.ended[k][st], "kind", op_row(k)->word, "result", op_state_key((enum op_state)st),
-                   NULL);
+            add_sample(f, t.ended[k][st], "kind", op_row(k)->word, "result", op_state_key((enum op_state)st),
+                       NULL);
         }
     }
-    family(f, "clusterd_node_losses_total", "counter",
-           "Number of node losses while this node was the coordinator.");
-    sample(f, t.losses, NULL);
-    family(f, "clusterd_fences_total", "counter",
-           "Number of fencing attempts that finished while this node was the coordinator (the cluster's "
-           "elected leader).");
-    sample(f, t.fences[1], "result", "done", NULL);
-    sample(f, t.fences[0], "result", "failed", NULL);
-    family(f, "clusterd_vm_recovery_duration_seconds", "histogram",
-           "Downtime of VMs that were restarted after a node loss or an unexpected stop, while this node was "
-           "the coordinator.");
-    add_times(f, "node", &t.recovered[TALLY_NODE]);
-    add_times(f, "vm", &t.recovered[TALLY_VM]);
+    begin_family(f, "clusterd_node_losses_total", "counter",
+                 "Number of node losses while this node was the coordinator.");
+    add_sample(f, t.losses, NULL);
+    begin_family(
+        f, "clusterd_fences_total", "counter",
+        "Number of fencing attempts that finished while this node was the coordinator (the cluster's "
+        "elected leader).");
+    add_sample(f, t.fences[1], "result", "done", NULL);
+    add_sample(f, t.fences[0], "result", "failed", NULL);
+    begin_family(
+        f, "clusterd_vm_recovery_duration_seconds", "histogram",
+        "Downtime of VMs that were restarted after a node loss or an unexpected stop, while this node was "
+        "the coordinator.");
+    add_recovery_histogram(f, "node", &t.recovered[TALLY_NODE]);
+    add_recovery_histogram(f, "vm", &t.recovered[TALLY_VM]);
 }
 
 /* ---- nodes ---- */
 
 /* Adds a gauge with one sample per node. */
-static void each_node(struct families *f, const char *name, const char *help,
-                      uint64_t (*number)(const struct state *s, const struct node *n))
+static void add_node_gauge(struct families *f, const char *name, const char *help,
+                           uint64_t (*number)(const struct state *s, const struct node *n))
 {
-    family(f, name, "gauge", help);
+    begin_family(f, name, "gauge", help);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(f->v->s, id);
 
         if (n != NULL) {
-            sample(f, number(f->v->s, n), "node", n->name, NULL);
+            add_sample(f, number(f->v->s, n), "node", n->name, NULL);
         }
     }
 }
 
 /* Adds a gauge with one sample per node and possible value in `words`: 1 for the node's current value,
  * otherwise 0. */
-static void each_node_word(struct families *f, const char *name, const char *label, const char *help,
-                           const char *const *words,
-                           const char *(*word)(const struct state *s, const struct node *n))
+static void add_node_state_gauge(struct families *f, const char *name, const char *label, const char *help,
+                                 const char *const *words,
+                                 const char *(*word)(const struct state *s, const struct node *n))
 {
-    family(f, name, "gauge", help);
+    begin_family(f, name, "gauge", help);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(f->v->s, id);
 
         for (const char *const *w = words; n != NULL && *w != NULL; w++) {
-            sample(f, strcmp(*w, word(f->v->s, n)) == 0, "node", n->name, label, *w, NULL);
+            add_sample(f, strcmp(*w, word(f->v->s, n)) == 0, "node", n->name, label, *w, NULL);
         }
     }
 }
 
-static const char *mode_of(const struct state *s, const struct node *n)
+static const char *metric_node_mode(const struct state *s, const struct node *n)
 {
     (void)s;
     return node_mode_key(n->mode);
 }
 
-static uint64_t memory(const struct state *s, const struct node *n)
+static uint64_t metric_node_memory(const struct state *s, const struct node *n)
 {
     (void)s;
     return n->memory_mib * MIB;
 }
 
-static uint64_t memory_used(const struct state *s, const struct node *n)
+static uint64_t metric_node_memory_used(const struct state *s, const struct node *n)
 {
     return node_memory_used_mib(s, n->id) * MIB;
 }
 
-static uint64_t cpus(const struct state *s, const struct node *n)
+static uint64_t metric_node_cpus(const struct state *s, const struct node *n)
 {
     (void)s;
     return n->cpus;
 }
 
-static uint64_t cpus_used(const struct state *s, const struct node *n)
+static uint64_t metric_node_cpus_used(const struct state *s, const struct node *n)
 {
     return s->used.cpus[n->id];
 }
 
-static uint64_t vms_on(const struct state *s, const struct node *n)
+static uint64_t metric_node_vms(const struct state *s, const struct node *n)
 {
     return view_vms_on(s, n->id);
 }
 
-static uint64_t asleep(const struct state *s, const struct node *n)
+static uint64_t metric_node_asleep(const struct state *s, const struct node *n)
 {
     (void)s;
     return n->sleep.state == SLEEP_OFF || n->sleep.state == SLEEP_WAKING;
@@ -240,29 +243,34 @@ static void add_nodes(struct families *f)
                                          "fencing",        "offline",     NULL};
     static const char *const modes[] = {"active", "draining", "drained", NULL};
 
-    each_node_word(f, "clusterd_node_state", "state",
-                   "1 if the node is in the state that the label names, otherwise 0. A lost node has the "
-                   "state unclean or fencing, and its VMs are not restarted until it is confirmed to be off.",
-                   states, node_state_key);
-    each_node_word(f, "clusterd_node_mode", "mode",
-                   "1 if the node is in the mode named by the 'mode' label, otherwise 0. Only an active node "
-                   "accepts VMs.",
-                   modes, mode_of);
-    each_node(f, "clusterd_node_memory_bytes", "Memory available for VMs on the node.", memory);
-    each_node(f, "clusterd_node_memory_used_bytes", "Memory allocated to VMs on the node.", memory_used);
-    each_node(f, "clusterd_node_cpus", "Number of CPUs of the node.", cpus);
-    each_node(f, "clusterd_node_cpus_used", "Number of vCPUs allocated to VMs on the node.", cpus_used);
-    each_node(f, "clusterd_node_asleep", "1 if the node is powered off to save power, or is being woken.",
-              asleep);
-    each_node(f, "clusterd_node_vms", "Number of VMs that are running, or may be running, on the node.",
-              vms_on);
+    add_node_state_gauge(
+        f, "clusterd_node_state", "state",
+        "1 if the node is in the state that the label names, otherwise 0. A lost node has the "
+        "state unclean or fencing, and its VMs are not restarted until it is confirmed to be off.",
+        states, node_state_key);
+    add_node_state_gauge(
+        f, "clusterd_node_mode", "mode",
+        "1 if the node is in the mode named by the 'mode' label, otherwise 0. Only an active node "
+        "accepts VMs.",
+        modes, metric_node_mode);
+    add_node_gauge(f, "clusterd_node_memory_bytes", "Memory available for VMs on the node.",
+                   metric_node_memory);
+    add_node_gauge(f, "clusterd_node_memory_used_bytes", "Memory allocated to VMs on the node.",
+                   metric_node_memory_used);
+    add_node_gauge(f, "clusterd_node_cpus", "Number of CPUs of the node.", metric_node_cpus);
+    add_node_gauge(f, "clusterd_node_cpus_used", "Number of vCPUs allocated to VMs on the node.",
+                   metric_node_cpus_used);
+    add_node_gauge(f, "clusterd_node_asleep",
+                   "1 if the node is powered off to save power, or is being woken.", metric_node_asleep);
+    add_node_gauge(f, "clusterd_node_vms", "Number of VMs that are running, or may be running, on the node.",
+                   metric_node_vms);
 }
 
 /* ---- VMs ---- */
 
 /* Returns the nodes whose host is known to be up, even if its clusterd is down. Their VMs are assumed to
  * be in the last reported state. */
-static node_set nodes_there(const struct state *s)
+static node_set nodes_with_host_up(const struct state *s)
 {
     node_set set = 0;
 
@@ -297,12 +305,13 @@ static void add_vms(struct families *f)
                                          "stopped", "failed",   "unknown"};
     enum { STATES = sizeof states / sizeof states[0] };
     const struct state *s = f->v->s;
-    node_set there = nodes_there(s);
+    node_set there = nodes_with_host_up(s);
     unsigned vms[STATES] = {0};
 
-    family(f, "clusterd_vm_up", "gauge",
-           "1 if the VM is running, 0 if it should be running but is not. Manually suspended VMs and VMs "
-           "that should be off have no sample.");
+    begin_family(
+        f, "clusterd_vm_up", "gauge",
+        "1 if the VM is running, 0 if it should be running but is not. Manually suspended VMs and VMs "
+        "that should be off have no sample.");
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
         const char *state = vm_state_key(s, vm);
@@ -311,12 +320,12 @@ static void add_vms(struct families *f)
             vms[k] += strcmp(states[k], state) == 0;
         }
         if (vm->wanted == WANT_RUNNING && !vm->suspended) {
-            sample(f, vm_runs(vm, there), "vm", vm->name, NULL);
+            add_sample(f, vm_runs(vm, there), "vm", vm->name, NULL);
         }
     }
-    family(f, "clusterd_vms", "gauge", "Number of VMs in each state.");
+    begin_family(f, "clusterd_vms", "gauge", "Number of VMs in each state.");
     for (unsigned k = 0; k < STATES; k++) {
-        sample(f, vms[k], "state", states[k], NULL);
+        add_sample(f, vms[k], "state", states[k], NULL);
     }
 }
 
@@ -351,10 +360,11 @@ static void add_load(struct families *f, const char **name, enum load_figure fig
         return;
     }
     if (*name != NULL) {
-        family(f, *name, "gauge", load_families[figure].help);
+        begin_family(f, *name, "gauge", load_families[figure].help);
         *name = NULL;
     }
-    view_put_text(add(f, NULL,
+    view_put_text(add_sample_part(
+                      f, NULL,
                       bytes != 0 ? json_object_new_int64((int64_t)series->window.of[figure] * (int64_t)bytes)
                                  : view_figure(&series->window, figure)),
                   label, subject);
@@ -397,42 +407,42 @@ static void add_vm_loads(struct families *f)
 /* ---- volumes, fence devices, operations ---- */
 
 /* Adds a gauge with one sample per volume. The callback also receives the set of online nodes. */
-static void each_volume(struct families *f, const char *name, const char *help,
-                        uint64_t (*number)(const struct volume *vol, node_set online))
+static void add_volume_gauge(struct families *f, const char *name, const char *help,
+                             uint64_t (*number)(const struct volume *vol, node_set online))
 {
     const struct state *s = f->v->s;
     node_set online = view_nodes_online(s);
 
-    family(f, name, "gauge", help);
+    begin_family(f, name, "gauge", help);
     for (unsigned i = 0; i < s->volumes; i++) {
-        sample(f, number(s->volume[i], online), "volume", s->volume[i]->name, NULL);
+        add_sample(f, number(s->volume[i], online), "volume", s->volume[i]->name, NULL);
     }
 }
 
-static uint64_t size_of(const struct volume *vol, node_set online)
+static uint64_t metric_volume_size(const struct volume *vol, node_set online)
 {
     (void)online;
     return vol->size_bytes;
 }
 
-static uint64_t free_of(const struct volume *vol, node_set online)
+static uint64_t metric_volume_free(const struct volume *vol, node_set online)
 {
     (void)online;
     return vol->free_bytes;
 }
 
-static uint64_t low_of(const struct volume *vol, node_set online)
+static uint64_t metric_volume_low(const struct volume *vol, node_set online)
 {
     (void)online;
     return volume_has_files(vol) ? volume_low_bytes(vol->size_bytes) : 0; /* devices are allocated whole */
 }
 
-static uint64_t nodes_of(const struct volume *vol, node_set online)
+static uint64_t metric_volume_nodes(const struct volume *vol, node_set online)
 {
     return (uint64_t)__builtin_popcountll(online & volume_verified(vol));
 }
 
-static uint64_t missing_of(const struct volume *vol, node_set online)
+static uint64_t metric_volume_missing(const struct volume *vol, node_set online)
 {
     return volume_is_exclusive(vol) ? volume_verified(vol) == 0
                                     : (uint64_t)__builtin_popcountll(online & ~volume_verified(vol));
@@ -440,26 +450,28 @@ static uint64_t missing_of(const struct volume *vol, node_set online)
 
 static void add_volumes(struct families *f)
 {
-    each_volume(f, "clusterd_volume_size_bytes", "Size of the volume's file system.", size_of);
-    each_volume(f, "clusterd_volume_free_bytes", "Free space in the volume's file system.", free_of);
-    each_volume(f, "clusterd_volume_low_bytes",
-                "Free space below which the volume is reported as nearly full.", low_of);
-    each_volume(f, "clusterd_volume_nodes", "Number of online nodes on which the volume is available.",
-                nodes_of);
-    each_volume(f, "clusterd_volume_missing_nodes",
-                "Number of online nodes on which the volume is not available.", missing_of);
+    add_volume_gauge(f, "clusterd_volume_size_bytes", "Size of the volume's file system.",
+                     metric_volume_size);
+    add_volume_gauge(f, "clusterd_volume_free_bytes", "Free space in the volume's file system.",
+                     metric_volume_free);
+    add_volume_gauge(f, "clusterd_volume_low_bytes",
+                     "Free space below which the volume is reported as nearly full.", metric_volume_low);
+    add_volume_gauge(f, "clusterd_volume_nodes", "Number of online nodes on which the volume is available.",
+                     metric_volume_nodes);
+    add_volume_gauge(f, "clusterd_volume_missing_nodes",
+                     "Number of online nodes on which the volume is not available.", metric_volume_missing);
 }
 
 static void add_fences(struct families *f)
 {
-    family(f, "clusterd_fence_device_up", "gauge",
-           "1 if the fence device works, 0 if it does not or is untested. It works if its last action "
-           "succeeded and it has reported ON for each of its nodes while that node was running.");
+    begin_family(f, "clusterd_fence_device_up", "gauge",
+                 "1 if the fence device works, 0 if it does not or is untested. It works if its last action "
+                 "succeeded and it has reported ON for each of its nodes while that node was running.");
     for (unsigned i = 0; i < f->v->s->fences; i++) {
         const struct fence_device *d = f->v->s->fence[i];
 
-        sample(f, d->tested && d->error[0] == '\0' && fence_unverified(f->v->s, d) == 0, "device", d->name,
-               NULL);
+        add_sample(f, d->tested && d->error[0] == '\0' && fence_unverified(f->v->s, d) == 0, "device",
+                   d->name, NULL);
     }
 }
 
@@ -470,9 +482,9 @@ static void add_operations(struct families *f)
     for (unsigned i = 0; i < f->v->s->ops; i++) {
         ops[f->v->s->op[i].kind] += f->v->s->op[i].state < OPS_DONE;
     }
-    family(f, "clusterd_operations", "gauge", "Number of operations in progress.");
+    begin_family(f, "clusterd_operations", "gauge", "Number of operations in progress.");
     for (unsigned k = OP_NONE + 1; k < OP_KINDS; k++) {
-        sample(f, ops[k], "kind", op_row(k)->word, NULL);
+        add_sample(f, ops[k], "kind", op_row(k)->word, NULL);
     }
 }
 
@@ -481,16 +493,17 @@ static void add_cluster(struct families *f)
     AUTO_JSON struct json_object *problems = view_problems(f->v);
     struct spare sp;
 
-    gauge(f, "clusterd_problems", "Number of problems that clusterctl status reports.",
-          json_object_array_length(problems));
-    gauge(f, "clusterd_high_availability_paused",
-          "Whether high availability (automatic fencing and VM restarts) is paused.",
-          f->v->s->disarm.index != 0);
+    add_gauge(f, "clusterd_problems", "Number of problems that clusterctl status reports.",
+              json_object_array_length(problems));
+    add_gauge(f, "clusterd_high_availability_paused",
+              "Whether high availability (automatic fencing and VM restarts) is paused.",
+              f->v->s->disarm.index != 0);
     if (view_spare(f->v, &sp)) {
-        gauge(f, "clusterd_spare_nodes",
-              "Number of nodes that can fail while the others still have capacity for all VMs.", sp.nodes);
+        add_gauge(f, "clusterd_spare_nodes",
+                  "Number of nodes that can fail while the others still have capacity for all VMs.",
+                  sp.nodes);
     }
-    gauge(f, "clusterd_spare_nodes_wanted", "Value of the spare_nodes option.", f->v->s->opt.spare_nodes);
+    add_gauge(f, "clusterd_spare_nodes_wanted", "Value of the spare_nodes option.", f->v->s->opt.spare_nodes);
     add_nodes(f);
     add_node_loads(f);
     add_vms(f);
@@ -504,7 +517,7 @@ static int q_metrics(struct call *c, struct json_object **result)
     struct families f = {&c->view, json_object_new_array(), NULL};
     bool coordinator = f.v->quorate && f.v->s->coordinator == f.v->world.self;
 
-    add_own(&f, coordinator);
+    add_local_metrics(&f, coordinator);
     add_counters(&f);
     add_vm_loads(&f);
     if (coordinator) {

@@ -35,7 +35,7 @@ int fill_by(struct call *c)
     return ms == 0 ? 0 : event_putf(&c->event, "by_ms", "%llu", (unsigned long long)ms);
 }
 
-static int c_node(struct call *c, struct json_object **result)
+static int c_node_action(struct call *c, struct json_object **result)
 {
     int rc;
 
@@ -55,7 +55,7 @@ static int c_node(struct call *c, struct json_object **result)
  * corosync rejects the whole node list if an ID that it still knows has a new address ("it must be deleted
  * and recreated").
  */
-static uint32_t id_to_add(const struct call *c)
+static uint32_t choose_new_node_id(const struct call *c)
 {
     uint32_t free = 0, fresh = 0;
 
@@ -94,7 +94,7 @@ static int check_addresses(struct call *c)
 
 /* Refuses to add a node while some host could not update its corosync.conf, even if the state shows that
  * host as online (A9). */
-static int check_daemons(struct call *c)
+static int check_all_can_update_conf(struct call *c)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(c->view.s, id);
@@ -145,12 +145,12 @@ static int c_node_add(struct call *c, struct json_object **result)
     int rc;
 
     (void)fill_subject(c, result);
-    c->event.node = id_to_add(c);
+    c->event.node = choose_new_node_id(c);
     if (c->event.node < 1 || c->event.node > NODES_MAX) {
         return err_set(c->err, RC_USAGE, "the node ID must be from 1 to %d", NODES_MAX);
     }
     rc = check_addresses(c);
-    rc = rc != 0 ? rc : check_daemons(c);
+    rc = rc != 0 ? rc : check_all_can_update_conf(c);
     return rc != 0 ? rc : fill_word(c, "address");
 }
 
@@ -171,7 +171,7 @@ static int c_node_remove(struct call *c, struct json_object **result)
 
 /* Replaces %s in the template with the node's name. Returns false if there is no %s or the result is too
  * long. */
-static bool put_name(const char *template, const char *node, char uri[URI_SIZE])
+static bool expand_uri_template(const char *template, const char *node, char uri[URI_SIZE])
 {
     const char *at = strstr(template, "%s");
 
@@ -191,7 +191,7 @@ static int q_node_libvirt(struct call *c, struct json_object **result)
 
     if (here) {
         (void)snprintf(uri, sizeof uri, "%s", ctx->hypervisor);
-    } else if (!put_name(template, n->name, uri)) {
+    } else if (!expand_uri_template(template, n->name, uri)) {
         return err_set(c->err, RC_FAILED,
                        "migration_uri '%s' in clusterd.conf is invalid: it lacks the placeholder %%s for the "
                        "node name, or is too long",
@@ -219,12 +219,12 @@ const struct handler node_handlers[] = {
     {"node libvirt", EV_NONE, q_node_libvirt},
     {"node list", EV_NONE, q_node_list},
     {"node show", EV_NONE, q_node_show},
-    {"node drain", EV_CMD_NODE_DRAIN, c_node},
-    {"node resume", EV_CMD_NODE_RESUME, c_node},
+    {"node drain", EV_CMD_NODE_DRAIN, c_node_action},
+    {"node resume", EV_CMD_NODE_RESUME, c_node_action},
     {"node set", EV_CMD_NODE_SET, c_node_set},
     {"node add", EV_CMD_NODE_ADD, c_node_add},
     {"node remove", EV_CMD_NODE_REMOVE, c_node_remove},
-    {"node fence", EV_CMD_NODE_FENCE, c_node},
-    {"node confirm-down", EV_CMD_NODE_CONFIRM_DOWN, c_node},
+    {"node fence", EV_CMD_NODE_FENCE, c_node_action},
+    {"node confirm-down", EV_CMD_NODE_CONFIRM_DOWN, c_node_action},
     {.name = NULL},
 };

@@ -9,7 +9,7 @@
 
 #define STATE_COPY_MAX (IPC_ANSWER_MAX / 2 - 1024) /* bytes; leaves room for the rest of the response */
 
-static int plan_one(struct call *c, struct plan *p)
+static int plan_filled_command(struct call *c, struct plan *p)
 {
     int rc = fill_by(c);
 
@@ -73,7 +73,7 @@ static int q_plan_migrate(struct call *c, struct json_object **result)
         event_init(&c->event, EV_CMD_VM_MIGRATE);
         (void)snprintf(c->event.subject, sizeof c->event.subject, "%s", name);
         c->event.to = to ? to->id : 0;
-        if (plan_one(c, &p) != 0) {
+        if (plan_filled_command(c, &p) != 0) {
             plan_refused(&p, name, c->err->msg);
         }
     }
@@ -99,7 +99,7 @@ static int q_plan_drain(struct call *c, struct json_object **result)
         event_init(&c->event, EV_CMD_NODE_DRAIN);
         c->event.node = id;
         drained |= NODE_BIT(id);
-        rc = plan_one(c, &p);
+        rc = plan_filled_command(c, &p);
     }
     if (rc == 0) {
         *result = answer_wrap("plan", plan_finish(&p, drained));

@@ -110,7 +110,7 @@ static int q_replica_show(struct call *c, struct json_object **result)
     return 0;
 }
 
-static int fill_how(struct call *c)
+static int fill_replica_settings(struct call *c)
 {
     static const char *const numbers[] = {"every_ms", "points", "limit", "begin_ms"};
     static const char *const texts[] = {"hours", "address"}; /* "" clears the setting */
@@ -138,14 +138,14 @@ static int c_replica_add(struct call *c, struct json_object **result)
         }
         rc = event_put(&c->event, "disks", disks);
     }
-    return rc != 0 ? rc : fill_how(c);
+    return rc != 0 ? rc : fill_replica_settings(c);
 }
 
 static int c_replica_set(struct call *c, struct json_object **result)
 {
     int rc = fill_subject(c, result);
 
-    return rc != 0 ? rc : fill_how(c);
+    return rc != 0 ? rc : fill_replica_settings(c);
 }
 
 static int c_replica_sync(struct call *c, struct json_object **result)
@@ -169,7 +169,7 @@ static int c_replica_remove(struct call *c, struct json_object **result)
 /* ---- requests from the replication service (agents/replica/protocol/work.h) ---- */
 
 /* Returns true if a VM is replicated to this site, which may therefore request a failover (H1). */
-static bool has_ours(const struct state *s, const struct site *site)
+static bool replicates_to_site(const struct state *s, const struct site *site)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm_replica *r = s->vm[i]->replica;
@@ -184,7 +184,7 @@ static bool has_ours(const struct state *s, const struct site *site)
 /* Returns false if a replica test could take capacity that other VMs need: a node is lost or draining, or
  * a VM is waiting to start. VMs of the lowest priority are ignored, because they are test copies or can
  * wait. */
-static bool is_calm(const struct state *s)
+static bool capacity_is_uncontended(const struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(s, id);
@@ -206,11 +206,11 @@ static bool is_calm(const struct state *s)
 
 /* Returns true if this node should run the site's replica tests. Only the lowest online node with the
  * volume does, so that tests run one at a time. */
-static bool is_to_prove(const struct view *v, const struct site *site, const struct volume *vol)
+static bool should_test_replicas(const struct view *v, const struct site *site, const struct volume *vol)
 {
     node_set earlier = volume_verified(vol) & view_nodes_online(v->s) & (NODE_BIT(v->world.self) - 1);
 
-    return site->prove && v->quorate && earlier == 0 && is_calm(v->s);
+    return site->prove && v->quorate && earlier == 0 && capacity_is_uncontended(v->s);
 }
 
 static void put_work_site(const struct view *v, const struct site *site, struct json_object *list)
@@ -226,25 +226,26 @@ static void put_work_site(const struct view *v, const struct site *site, struct 
     view_put(o, "secret_hash", json_object_new_string(site->secret_hash));
     view_put(o, "folder", json_object_new_string(here ? vol->path : ""));
     view_put_int(o, "share", site->share);
-    view_put_bool(o, "hears", v->quorate && v->s->coordinator == v->world.self && has_ours(v->s, site));
-    view_put_bool(o, "prove", here && is_to_prove(v, site, vol));
+    view_put_bool(o, "hears",
+                  v->quorate && v->s->coordinator == v->world.self && replicates_to_site(v->s, site));
+    view_put_bool(o, "prove", here && should_test_replicas(v, site, vol));
     view_put_bool(o, "moves", here && site->moves);
     append_json(list, o);
 }
 
 /* Returns true if the VM is saved and moving to another site, so its saved memory is sent too (H1). */
-static bool takes_memory(const struct vm *vm)
+static bool sends_saved_memory(const struct vm *vm)
 {
-    return vm_goes_to_site(vm) && vm_is_saved(vm);
+    return vm_is_failing_over(vm) && vm_is_saved(vm);
 }
 
 /* Returns true if the VM is off on all nodes, and nothing is about to start it or change its files. */
-static bool is_at_rest(const struct vm *vm)
+static bool is_off_and_idle(const struct vm *vm)
 {
     if (vm->claims != 0 || vm->job != 0 || vm->op != 0 || vm->unseen != 0) {
         return false;
     }
-    if (vm->saved.tag != 0 && !takes_memory(vm)) {
+    if (vm->saved.tag != 0 && !sends_saved_memory(vm)) {
         return false;
     }
     return vm->copy == NULL && vm->abroad == ABROAD_NO && vm->wanted != WANT_RUNNING;
@@ -252,18 +253,18 @@ static bool is_at_rest(const struct vm *vm)
 
 /* Returns false once the VM's exclusive volume is about to be unmounted here, which makes the replication
  * service close the disks (D5). */
-static bool has_disks(const struct view *v, const struct vm *vm)
+static bool disks_are_accessible(const struct view *v, const struct vm *vm)
 {
     return vm_exclusive(v->s, vm) == NULL || (vm_volumes_online(v->s, vm) & NODE_BIT(v->world.self)) != 0;
 }
 
 /* Returns true while this node's agent saves the VM and waits for the last changes to reach the other site
  * (H1; agents/move/last_cycle.h). */
-static bool is_leaving(const struct view *v, const struct vm *vm)
+static bool is_saving_for_site(const struct view *v, const struct vm *vm)
 {
     const struct job *j = state_job(v->s, vm->job);
 
-    return vm_goes_to_site(vm) && j != NULL && j->kind == JOB_SAVE && j->node == v->world.self;
+    return vm_is_failing_over(vm) && j != NULL && j->kind == JOB_SAVE && j->node == v->world.self;
 }
 
 static void put_work_vm(const struct view *v, const struct vm *vm, struct json_object *list)
@@ -283,15 +284,15 @@ static void put_work_vm(const struct view *v, const struct vm *vm, struct json_o
                   vm->claims == 1 && claim != NULL && claim->obs == OBS_RUNNING && vm->job == 0);
     view_put_bool(o, "suspended",
                   vm->claims == 1 && claim != NULL && claim->obs == OBS_PAUSED && vm->job == 0);
-    view_put_bool(o, "off", is_at_rest(vm) && has_disks(v, vm));
-    view_put_bool(o, "leaving", is_leaving(v, vm));
-    view_put(o, "memory", json_object_new_string(takes_memory(vm) ? vm->saved.path : ""));
-    view_put(o, "error", json_object_new_string(vm_goes_to_site(vm) ? vm->error : ""));
-    view_put_int(o, "memory_tag", takes_memory(vm) ? vm->saved.tag : 0);
+    view_put_bool(o, "off", is_off_and_idle(vm) && disks_are_accessible(v, vm));
+    view_put_bool(o, "leaving", is_saving_for_site(v, vm));
+    view_put(o, "memory", json_object_new_string(sends_saved_memory(vm) ? vm->saved.path : ""));
+    view_put(o, "error", json_object_new_string(vm_is_failing_over(vm) ? vm->error : ""));
+    view_put_int(o, "memory_tag", sends_saved_memory(vm) ? vm->saved.tag : 0);
     view_put_bool(o, "paused", r->paused);
     view_put_int(o, "sync", r->sync);
     view_put_int(o, "asked", r->asked);
-    view_put_int(o, "wish", vm_goes_to_site(vm) ? r->wish : 0);
+    view_put_int(o, "wish", vm_is_failing_over(vm) ? r->wish : 0);
     view_put_bool(o, "ran", r->ran);
     view_put_bool(o, "busy", vm->op != 0);
     view_put_int(o, "changed", vm->changed);
@@ -318,7 +319,7 @@ static int q_replica_work(struct call *c, struct json_object **result)
     }
     /* Without quorum no VMs are listed, because another node may be running them. */
     for (unsigned i = 0; i < s->vms && c->view.quorate; i++) {
-        if (s->vm[i]->replica != NULL && vm_replicator(s, s->vm[i]) == c->view.world.self) {
+        if (s->vm[i]->replica != NULL && vm_replicating_node(s, s->vm[i]) == c->view.world.self) {
             put_work_vm(&c->view, s->vm[i], vms);
         }
     }
@@ -340,14 +341,15 @@ static int q_replica_scratch(struct call *c, struct json_object **result)
         return refuse_unknown(c, "VM", arg_text(c, "vm"));
     }
     able = vm_volumes_online(v->s, vm) & view_nodes_online(v->s);
-    if (vm->claims == 0 && able != 0 && !has_disks(v, vm)) {
+    if (vm->claims == 0 && able != 0 && !disks_are_accessible(v, vm)) {
         (void)err_set(c->err, RC_REFUSED, "not all volumes of VM '%s' are available on this node", vm->name);
         err_hint(c->err, "run the command on node '%s'", v->s->node[__builtin_ctzll(able) + 1].name);
         return RC_REFUSED;
     }
     *result = answer_wrap("folder", json_object_new_string(vm_scratch_path(v->s, vm, v->world.self)));
     /* Without quorum, another node may have started the VM. */
-    view_put_int(*result, "off_since", v->quorate && is_at_rest(vm) && has_disks(v, vm) ? vm->changed : 0);
+    view_put_int(*result, "off_since",
+                 v->quorate && is_off_and_idle(vm) && disks_are_accessible(v, vm) ? vm->changed : 0);
     return 0;
 }
 
@@ -380,7 +382,7 @@ static int c_replica_report(struct call *c, struct json_object **result)
 
 /* Checks that the VM can migrate live to another site. If vm is NULL, checks only the cluster's feature
  * level. */
-static int check_live(struct call *c, const struct vm *vm)
+static int check_live_to_site(struct call *c, const struct vm *vm)
 {
     const struct state *s = c->view.s;
 
@@ -407,7 +409,7 @@ static int check_live(struct call *c, const struct vm *vm)
 
 static int q_replica_live(struct call *c, struct json_object **result)
 {
-    int rc = check_live(c, arg_text(c, "vm") != NULL ? state_vm(c->view.s, arg_text(c, "vm")) : NULL);
+    int rc = check_live_to_site(c, arg_text(c, "vm") != NULL ? state_vm(c->view.s, arg_text(c, "vm")) : NULL);
 
     *result = rc == 0 ? json_object_new_object() : NULL;
     return rc;
@@ -429,7 +431,7 @@ static int c_replica_give(struct call *c, struct json_object **result)
     c->event.flags = arg_flag(c, "memory") ? EVF_SAVE : 0;
     if (arg_flag(c, "memory") && arg_flag(c, "precopy")) {
         c->event.flags |= EVF_WARM;
-        if (check_live(c, vm) != 0) {
+        if (check_live_to_site(c, vm) != 0) {
             return RC_REFUSED;
         }
     }

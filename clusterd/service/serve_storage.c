@@ -14,7 +14,7 @@
 /* ---- selecting disks and targets ---- */
 
 /* Lists the VM's disks that are on cluster volumes, such as "vda, vdb". */
-static void name_disks(const struct vm *vm, const struct domain *d, char *out, size_t size)
+static void list_disk_names(const struct vm *vm, const struct domain *d, char *out, size_t size)
 {
     size_t len = 0;
 
@@ -46,7 +46,7 @@ static int fill_disk(struct call *c, const struct vm *vm, const struct domain *d
     if (rc == 0 && !found) {
         rc = err_set(c->err, RC_NOT_FOUND, "VM '%s' has no disk '%.63s' on a cluster volume", vm->name,
                      target);
-        name_disks(vm, d, known, sizeof known);
+        list_disk_names(vm, d, known, sizeof known);
         if (known[0] != '\0') {
             err_hint(c->err, "the VM's disks are: %s", known);
         }

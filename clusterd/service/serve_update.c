@@ -91,7 +91,7 @@ struct planning {
     uint32_t node, drain_ms, count;
 };
 
-static void name_blocked(void *ctx, const struct rolling_move *m)
+static void mark_blocked_vm(void *ctx, const struct rolling_move *m)
 {
     struct planning *p = ctx;
 
@@ -154,8 +154,8 @@ static int plan_host(struct planning *p, const struct world *w, struct json_obje
     int rc;
 
     p->drain_ms = p->count = 0;
-    rc = rolling_foresee(p->s, w, p->node, name_blocked, p);
-    rc = rc != 0 ? rc : rolling_foresee(p->s, w, p->node, add_move, p);
+    rc = rolling_predict_drain(p->s, w, p->node, mark_blocked_vm, p);
+    rc = rc != 0 ? rc : rolling_predict_drain(p->s, w, p->node, add_move, p);
     move_vms(p, first);
     view_put_text(o, "node", n->name);
     view_put_bool(o, "asleep", n->sleep.state != SLEEP_AWAKE);
@@ -171,7 +171,7 @@ static int plan_host(struct planning *p, const struct world *w, struct json_obje
 }
 
 /* Lists the risks of a further node failure while the largest of these hosts is out of service. */
-static struct json_object *risks(const struct view *v, node_set hosts)
+static struct json_object *list_update_risks(const struct view *v, node_set hosts)
 {
     struct json_object *list = json_object_new_array();
     unsigned votes = (unsigned)__builtin_popcountll(v->world.members) - 1 + v->world.witness;
@@ -246,7 +246,7 @@ static int q_update_plan(struct call *c, struct json_object **result)
     put_json(o, "moves", json_object_new_array());
     rc = hosts != 0 ? plan_hosts(c, hosts, o) : 0;
     if (rc == 0) {
-        put_json(o, "risks", hosts != 0 ? risks(&c->view, hosts) : json_object_new_array());
+        put_json(o, "risks", hosts != 0 ? list_update_risks(&c->view, hosts) : json_object_new_array());
         *result = STEAL(o);
     }
     return rc;

@@ -230,7 +230,7 @@ static void admission_fini(struct admission *in)
 
 /* Returns a summary of the definition's MAC addresses. It is cached by the definition's hash, so that
  * adding a VM does not scan the XML of all other VMs. */
-static uint64_t summary_of(const char *xml, struct hash xml_hash)
+static uint64_t cached_mac_summary(const char *xml, struct hash xml_hash)
 {
     static struct {
         uint64_t key, summary;
@@ -251,7 +251,7 @@ static uint64_t summary_of(const char *xml, struct hash xml_hash)
 
 /* Adds warnings about the definition. Compares it only with VMs that may share a MAC address or a disk
  * with it. */
-static void warn(const struct call *c, struct domain_vm *d, const struct admission *in)
+static void add_domain_warnings(const struct call *c, struct domain_vm *d, const struct admission *in)
 {
     const struct state *s = c->view.s;
     const uint64_t own = mac_summary(d->domain.xml);
@@ -264,9 +264,9 @@ static void warn(const struct call *c, struct domain_vm *d, const struct admissi
     }
     for (unsigned i = 0; i < s->vms && other != NULL; i++) {
         const struct vm *vm = s->vm[i];
-        uint64_t summary = summary_of(vm->xml, vm->xml_hash);
+        uint64_t summary = cached_mac_summary(vm->xml, vm->xml_hash);
 
-        if (summary == UINT64_MAX || mac_summaries_meet(own, summary)) {
+        if (summary == UINT64_MAX || mac_summaries_overlap(own, summary)) {
             other[similar.others++] = vm->xml;
         }
         if (vm->next != NULL) {
@@ -302,8 +302,8 @@ static void check_edited(struct call *c, const struct domain_vm *d, const struct
 
 /* Validates a domain XML, and collects all errors in c->all. `of` is the VM being edited, or NULL for a
  * new VM. */
-static int admit(struct call *c, struct domain_vm *d, const struct admission *in, const struct vm *of,
-                 const char *xml, size_t len)
+static int admit_definition(struct call *c, struct domain_vm *d, const struct admission *in,
+                            const struct vm *of, const char *xml, size_t len)
 {
     int rc = domain_admit(d, xml, len, in, c->all);
 
@@ -327,26 +327,26 @@ static int admit(struct call *c, struct domain_vm *d, const struct admission *in
         rc = features_resolve_machine(c, d);
     }
     if (rc == 0) {
-        warn(c, d, in);
-        features_tell(c, d);
+        add_domain_warnings(c, d, in);
+        features_warn_missing(c, d);
     }
     return rc;
 }
 
 /* Appends notes to d->adapted about resources that only some hosts may have. */
-static int tell_needs(struct call *c, const struct admission *in, struct domain_vm *d)
+static int note_host_dependencies(struct call *c, const struct admission *in, struct domain_vm *d)
 {
     struct domain_needs needs;
     int rc = domain_needs(&d->domain, &needs);
 
-    domain_tell_needs(&needs, in, &d->adapted);
+    domain_report_needs(&needs, in, &d->adapted);
     domain_needs_fini(&needs);
     return rc != 0 ? err_set(c->err, rc, "out of memory") : 0;
 }
 
 /* Adds the definition for later starts to the event, under "next." keys. Long XML is split over several
  * pairs. */
-static int fill_later(struct event *e, const struct domain_vm *d)
+static int fill_next_definition(struct event *e, const struct domain_vm *d)
 {
     char part[EVENT_VALUE_MAX + 1];
     int rc = event_putf(e, "next.memory_mib", "%" PRIu64, d->memory_mib);
@@ -379,15 +379,15 @@ static int fill_install(struct call *c, const struct domain_vm *d, struct admiss
     }
     in.first = in.draft = true;
     in.name = d->name;
-    rc = admit(c, first, &in, NULL, xml, len);
+    rc = admit_definition(c, first, &in, NULL, xml, len);
     if (rc == 0 && strcmp(first->uuid, d->uuid) != 0) {
         rc = err_set(c->err, RC_BAD_INPUT,
                      "the file contains two domain XML documents (as printed by virt-install), but their "
                      "<uuid> values differ");
     }
     rc = rc != 0 ? rc : fill_domain(c, first);
-    rc = rc != 0 ? rc : fill_later(&c->event, d);
-    rc = rc != 0 ? rc : tell_needs(c, &in, first);
+    rc = rc != 0 ? rc : fill_next_definition(&c->event, d);
+    rc = rc != 0 ? rc : note_host_dependencies(c, &in, first);
     if (rc == 0 && first->adapted.len > 0) {
         c->adapted = json_lines(&first->adapted);
     }
@@ -410,8 +410,8 @@ int fill_definition(struct call *c, const struct vm *of, const char *xml, size_t
     in.installs = of == NULL && arg_flag(c, "install") && c->view.s->level >= 3;
     rc = rc != 0 || of != NULL ? rc : arriving_init(&from, c, &in);
     in.host_cache = in.host_cache || (of != NULL && of->set.host_cache != 0);
-    rc = rc != 0 ? rc : admit(c, d, &in, of, xml, len);
-    rc = rc != 0 || of != NULL || in.installs ? rc : tell_needs(c, &in, d);
+    rc = rc != 0 ? rc : admit_definition(c, d, &in, of, xml, len);
+    rc = rc != 0 || of != NULL || in.installs ? rc : note_host_dependencies(c, &in, d);
     rc = rc != 0 ? rc : in.installs ? fill_install(c, d, in, xml, len) : fill_domain(c, d);
     rc = rc != 0 || in.arrival == NULL ? rc : fill_arrival(c, d);
     if (rc == 0 && !in.installs && d->adapted.len > 0) {
@@ -437,7 +437,7 @@ static int c_vm_add(struct call *c, struct json_object **result)
 /* Returns true if starting the VM would use capacity reserved by the option spare_nodes. If that reserve
  * is already gone, for example after a node loss, the start is allowed and the status reports the
  * shortage. */
-static bool takes_spare(const struct call *c, const struct state *s)
+static bool start_uses_spare(const struct call *c, const struct state *s)
 {
     const struct vm *vm = state_vm(s, c->event.subject);
     struct spare before, after;
@@ -462,14 +462,14 @@ static int check_spare(struct call *c)
     struct plan p;
     bool takes;
 
-    if (arg_flag(c, "use_spare") || !takes_spare(c, c->view.s)) {
+    if (arg_flag(c, "use_spare") || !start_uses_spare(c, c->view.s)) {
         return 0;
     }
     if (plan_init(&p, &c->view, c->err) != 0) {
         return c->err->rc;
     }
     plan_mount_volumes(&p); /* a node that is still mounting a volume does not lack capacity */
-    takes = takes_spare(c, p.s);
+    takes = start_uses_spare(c, p.s);
     plan_fini(&p);
     if (!takes) {
         return 0;
@@ -483,7 +483,7 @@ static int check_spare(struct call *c)
     return RC_REFUSED;
 }
 
-static int c_vm_move(struct call *c, struct json_object **result)
+static int c_vm_start_or_migrate(struct call *c, struct json_object **result)
 {
     const struct node *to = arg_node(c, c->event.kind == EV_CMD_VM_START ? "node" : "to");
 
@@ -505,7 +505,7 @@ static int c_vm_move(struct call *c, struct json_object **result)
 }
 
 /* Handles a migration to an external host. */
-static int c_vm_leave(struct call *c, struct json_object **result)
+static int c_vm_migrate_to_host(struct call *c, struct json_object **result)
 {
     int rc;
 
@@ -527,7 +527,7 @@ static int c_vm_leave(struct call *c, struct json_object **result)
 static int c_vm_migrate(struct call *c, struct json_object **result)
 {
     if (arg_get(c, "to_host") != NULL) {
-        return c_vm_leave(c, result);
+        return c_vm_migrate_to_host(c, result);
     }
     if (arg_get(c, "networks") != NULL || arg_get(c, "pool") != NULL || arg_flag(c, "check")) {
         return err_set(c->err, RC_USAGE, "--network and --pool can only be used with --to-host");
@@ -546,7 +546,7 @@ static int c_vm_migrate(struct call *c, struct json_object **result)
     if (arg_flag(c, "restart") && event_put(&c->event, "restart", "yes") != 0) {
         return err_set(c->err, RC_NO_MEMORY, "out of memory");
     }
-    return c_vm_move(c, result);
+    return c_vm_start_or_migrate(c, result);
 }
 
 static int c_vm_stop(struct call *c, struct json_object **result)
@@ -564,7 +564,7 @@ const struct handler vm_handlers[] = {
     {"vm images", EV_NONE, q_vm_images},
     {"vm add", EV_CMD_VM_ADD, c_vm_add},
     {"vm remove", EV_CMD_VM_REMOVE, fill_subject},
-    {"vm start", EV_CMD_VM_START, c_vm_move},
+    {"vm start", EV_CMD_VM_START, c_vm_start_or_migrate},
     {"vm stop", EV_CMD_VM_STOP, c_vm_stop},
     {"vm reset", EV_CMD_VM_RESET, fill_subject},
     {"vm migrate", EV_CMD_VM_MIGRATE, c_vm_migrate},

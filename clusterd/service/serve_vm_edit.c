@@ -69,12 +69,12 @@ static int set_in_domain(struct call *c, struct domain *d, const char *key, cons
     if (strcmp(key, "machine") == 0) {
         return features_set_machine(c, d, value);
     }
-    if (memory && !size_memory(value, &n)) {
+    if (memory && !size_parse_memory(value, &n)) {
         return err_set(
             c->err, RC_USAGE,
             "'%.40s' is not a valid memory size: use a value such as 4G or 4096M, or a number of MiB", value);
     }
-    if (!memory && !size_number(value, SIZE_CPUS_MAX, &n)) {
+    if (!memory && !size_parse_number(value, SIZE_CPUS_MAX, &n)) {
         return err_set(c->err, RC_USAGE,
                        "'%.40s' is not a valid value for cpus: use a whole number from 1 to %d", value,
                        SIZE_CPUS_MAX);

@@ -25,7 +25,7 @@ static int q_volume_show(struct call *c, struct json_object **result)
 
 /* Accepts only a normalized absolute path. With ".." or "//", one directory could become two volumes, or a
  * volume could cover the cluster's own files. */
-static bool path_clean(const char *path)
+static bool path_is_normalized(const char *path)
 {
     size_t len = strlen(path);
 
@@ -83,7 +83,7 @@ static int c_volume_add(struct call *c, struct json_object **result)
     int rc;
 
     (void)fill_subject(c, result);
-    if (strcmp(arg_text(c, "type"), "network") != 0 && !path_clean(source)) {
+    if (strcmp(arg_text(c, "type"), "network") != 0 && !path_is_normalized(source)) {
         (void)err_set(
             c->err, RC_USAGE,
             "the source '%.255s' of volume '%s' must be a normalized absolute path of at most %d bytes",

@@ -25,7 +25,7 @@ static int c_witness_add(struct call *c, struct json_object **result)
 
 /* Returns true if the present nodes have no majority without the witness. The journal would then not
  * remove its vote (A9). */
-static bool is_needed(const struct view *v)
+static bool witness_vote_is_needed(const struct view *v)
 {
     struct journal_status *j = calloc(1, sizeof *j);
     unsigned nodes = 0, here = 0;
@@ -50,7 +50,7 @@ static bool is_needed(const struct view *v)
 static int c_witness_remove(struct call *c, struct json_object **result)
 {
     (void)result;
-    if (c->view.s->witness.index != 0 && is_needed(&c->view)) {
+    if (c->view.s->witness.index != 0 && witness_vote_is_needed(&c->view)) {
         (void)err_set(c->err, RC_REFUSED, "the cluster would lose quorum without the witness's vote");
         err_hint(c->err, "start the missing nodes first; to list them: clusterctl quorum");
         return RC_REFUSED;

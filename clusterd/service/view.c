@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* Appends the vote counts to the reason why there is no quorum. */
-static void add_arithmetic(struct view *v)
+static void append_vote_counts(struct view *v)
 {
     struct journal_status *j = calloc(1, sizeof *j);
     size_t len = strlen(v->problem);
@@ -36,7 +36,7 @@ void view_init(struct view *v, const struct shell *sh)
     shell_world(sh, &v->world);
     v->quorate = shell_quorate(sh, v->problem, sizeof v->problem);
     if (!v->quorate && strstr(v->problem, "votes") == NULL) {
-        add_arithmetic(v);
+        append_vote_counts(v);
     }
 }
 
@@ -55,7 +55,7 @@ static void put_disarmed(struct json_object *o, const struct disarm *p)
 #define STAYS_DOWN "failed VMs are not restarted"
 
 /* Adds how many more votes the cluster can lose, as a number and as a sentence. */
-static void put_outlook(struct json_object *o, const struct view *v, unsigned present, unsigned needed)
+static void put_quorum_outlook(struct json_object *o, const struct view *v, unsigned present, unsigned needed)
 {
     const char *paused = v->s->disarm.index != 0 ? "; high availability is paused, so " STAYS_DOWN : "";
     unsigned spare = v->quorate && present > needed ? present - needed : 0;
@@ -97,7 +97,7 @@ struct json_object *view_cluster(const struct view *v)
     view_put_int(o, "votes", j ? j->present_votes : 0);
     view_put_int(o, "expected_votes", j ? j->votes : 0);
     view_put_int(o, "quorum", j ? j->quorum : 0);
-    put_outlook(o, v, j ? j->present_votes : 0, j && j->votes > 0 ? j->quorum : 0);
+    put_quorum_outlook(o, v, j ? j->present_votes : 0, j && j->votes > 0 ? j->quorum : 0);
     view_put_spare(v, j, o);
     view_put_advice(v, o);
     view_put_int(o, "feature_level", v->s->level);

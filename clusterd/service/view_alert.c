@@ -12,7 +12,7 @@ static unsigned count_waiting(const struct state *s, const struct alert *al)
     const struct notice *n;
     unsigned waiting = 0;
 
-    while ((n = alert_next(s, &at)) != NULL) {
+    while ((n = alert_next_notice(s, &at)) != NULL) {
         at.told = n->index;
         waiting++;
     }
@@ -33,7 +33,7 @@ struct json_object *view_alert(const struct view *v, const struct alert *al, boo
         const char *key = al->param[i].key, *value = al->param[i].value;
 
         view_put(params, key,
-                 json_object_new_string(secrets ? value : secret_shown(SECRET_ALERT, key, value)));
+                 json_object_new_string(secrets ? value : secret_value_or_mask(SECRET_ALERT, key, value)));
     }
     view_put_fields(v, o, &alert_type, al);
     view_put_text(o, "mail", mail ? al->recipient : NULL);

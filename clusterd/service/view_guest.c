@@ -13,13 +13,13 @@ struct json_object *view_app_check(const struct view *v, const struct vm *vm)
     view_put_text(o, "state", app_check_key(vm));
     view_put_time(o, "since", vm->check.since_ms);
     view_put_text(o, "answer", vm->check.answer);
-    view_put_text(o, "no_action", failed ? app_check_excuse(v->s, vm) : NULL);
+    view_put_text(o, "no_action", failed ? app_check_why_no_action(v->s, vm) : NULL);
     return o;
 }
 
 void view_app_check_problem(const struct view *v, const struct vm *vm, struct json_object *list)
 {
-    const char *excuse = app_check_excuse(v->s, vm);
+    const char *excuse = app_check_why_no_action(v->s, vm);
     char hint[TEXT_SIZE];
 
     text_format(hint, sizeof hint,
@@ -47,7 +47,7 @@ void view_uplink_problems(const struct view *v, struct json_object *list)
             bool lost = vm_claim(on[i], id) != NULL && vm_lost_network(v->s, on[i], id) != NULL;
 
             cut += lost;
-            stay += lost && !vm_follows_network(v->s, on[i]);
+            stay += lost && !vm_moves_on_network_loss(v->s, on[i]);
         }
         uplinks_text(n->uplinks.lost, names);
         view_put_problem(list, PROBLEM_UPLINK_LOST, n->name,

@@ -45,7 +45,7 @@ const struct load_series *view_vm_series(const struct view *v, const struct vm *
     return vm->claims != 0 ? load_of_vm(v->world.loads, vm) : NULL;
 }
 
-static struct json_object *object_of(const struct load *l, bool of_node)
+static struct json_object *figures_object(const struct load *l, bool of_node)
 {
     struct json_object *o = json_object_new_object();
 
@@ -55,8 +55,8 @@ static struct json_object *object_of(const struct load *l, bool of_node)
 
 void view_put_load(struct json_object *o, const struct load_series *series, bool of_node)
 {
-    view_put(o, "load", series != NULL ? object_of(&series->window, of_node) : NULL);
-    view_put(o, "load_long_term", series != NULL ? object_of(&series->long_term, of_node) : NULL);
+    view_put(o, "load", series != NULL ? figures_object(&series->window, of_node) : NULL);
+    view_put(o, "load_long_term", series != NULL ? figures_object(&series->long_term, of_node) : NULL);
 }
 
 void view_put_advice(const struct view *v, struct json_object *o)

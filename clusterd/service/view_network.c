@@ -8,7 +8,7 @@
 
 /* Returns a node's state in the network: "up", "down", "missing", or "unknown" until the node has
  * reported. */
-static const char *state_of(const struct network *n, uint32_t id)
+static const char *node_network_state(const struct network *n, uint32_t id)
 {
     return (n->told & NODE_BIT(id)) == 0 ? "unknown"
            : n->address[id][0] == '\0'   ? "missing"
@@ -30,7 +30,7 @@ static struct json_object *view_network(const struct view *v, const struct netwo
         place = json_object_new_object();
         view_put_text(place, "name", node->name);
         view_put_text(place, "address", n->address[id]);
-        view_put_text(place, "state", state_of(n, id));
+        view_put_text(place, "state", node_network_state(n, id));
         append_json(nodes, place);
     }
     view_put_fields(v, o, &network_type, n);
@@ -49,18 +49,19 @@ struct json_object *view_networks(const struct view *v)
 }
 
 /* Returns the online nodes that have the given state in the network. */
-static node_set in_state(const struct view *v, const struct network *n, const char *state)
+static node_set nodes_in_state(const struct view *v, const struct network *n, const char *state)
 {
     node_set online = view_nodes_online(v->s), set = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        set |= (online & NODE_BIT(id)) != 0 && strcmp(state_of(n, id), state) == 0 ? NODE_BIT(id) : 0;
+        set |=
+            (online & NODE_BIT(id)) != 0 && strcmp(node_network_state(n, id), state) == 0 ? NODE_BIT(id) : 0;
     }
     return set;
 }
 
 /* Describes the consequences of losing a network with these roles (REQ-F8). */
-static void say_risks(uint32_t roles, char out[TEXT_SIZE])
+static void describe_network_risks(uint32_t roles, char out[TEXT_SIZE])
 {
     static const struct {
         enum network_role role;
@@ -89,13 +90,13 @@ void view_network_problems(const struct view *v, struct json_object *list)
 
     for (unsigned i = 0; i < v->s->networks; i++) {
         const struct network *n = v->s->network[i];
-        node_set down = in_state(v, n, "down"), missing = in_state(v, n, "missing");
+        node_set down = nodes_in_state(v, n, "down"), missing = nodes_in_state(v, n, "missing");
 
         choices_text(NETWORK_ROLES, n->roles, text);
         if (down != 0) {
             char risks[TEXT_SIZE];
 
-            say_risks(n->roles, risks);
+            describe_network_risks(n->roles, risks);
             view_put_problem(list, PROBLEM_NETWORK_DOWN, n->name,
                              "check the cable, the switch port and the interface on those nodes: ip link",
                              "network '%s' (%s) is down on %s: %s", n->name, text,

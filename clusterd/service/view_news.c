@@ -18,66 +18,66 @@
 
 #define STAMP_SIZE 80
 
-static void add(struct hash *h, const void *data, size_t len)
+static void stamp_add(struct hash *h, const void *data, size_t len)
 {
     *h = hash_bytes(*h, data, len);
 }
 
 /* Hashes the terminating NUL too, so that adjacent strings stay distinct. NULL adds nothing. */
-static void add_text(struct hash *h, const char *text)
+static void stamp_add_text(struct hash *h, const char *text)
 {
-    add(h, text ? text : "", text ? strlen(text) + 1 : 0);
+    stamp_add(h, text ? text : "", text ? strlen(text) + 1 : 0);
 }
 
-static void add_number(struct hash *h, uint64_t n)
+static void stamp_add_number(struct hash *h, uint64_t n)
 {
-    add(h, &n, sizeof n);
+    stamp_add(h, &n, sizeof n);
 }
 
-static void add_votes(struct hash *h, const struct journal *journal)
+static void stamp_add_votes(struct hash *h, const struct journal *journal)
 {
     struct journal_status *j = calloc(1, sizeof *j);
 
     if (j != NULL) {
         journal_status(journal, j);
-        add_number(h, j->present_votes);
-        add_number(h, j->votes);
-        add_number(h, j->quorum);
-        add_text(h, j->stopped);
+        stamp_add_number(h, j->present_votes);
+        stamp_add_number(h, j->votes);
+        stamp_add_number(h, j->quorum);
+        stamp_add_text(h, j->stopped);
     }
     free(j);
 }
 
 /* Hashes the progress in whole percent, as it is printed. */
-static void add_progress(struct hash *h, const struct shell *sh, const struct op *op)
+static void stamp_add_progress(struct hash *h, const struct shell *sh, const struct op *op)
 {
     uint64_t remaining = 0, total = 0, rate = 0;
 
-    add_number(h, (uint64_t)(int64_t)(shell_progress(sh, op->id) * 100));
+    stamp_add_number(h, (uint64_t)(int64_t)(shell_progress(sh, op->id) * 100));
     if (shell_progress_bytes(sh, op->id, &remaining, &total, &rate)) {
-        add_number(h, remaining);
-        add_number(h, total);
-        add_number(h, rate);
+        stamp_add_number(h, remaining);
+        stamp_add_number(h, total);
+        stamp_add_number(h, rate);
     }
 }
 
 /* Hashes the data for problems and operations that does not come from the journal. */
-static void add_shell(struct hash *h, const struct shell *sh, const struct state *s)
+static void stamp_add_shell(struct hash *h, const struct shell *sh, const struct state *s)
 {
-    add_text(h, shell_alarm(sh));
-    add_text(h, shell_trail_error(sh));
-    add_number(h, shell_slow_ring_ms(sh));
+    stamp_add_text(h, shell_alarm(sh));
+    stamp_add_text(h, shell_trail_error(sh));
+    stamp_add_number(h, shell_slow_ring_ms(sh));
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct err *refusal = shell_refusal(sh, id);
 
         if (refusal != NULL) {
-            add_number(h, id);
-            add_text(h, refusal->msg);
+            stamp_add_number(h, id);
+            stamp_add_text(h, refusal->msg);
         }
     }
     for (unsigned i = 0; i < s->ops; i++) {
         if (s->op[i].state == OPS_RUNNING) {
-            add_progress(h, sh, &s->op[i]);
+            stamp_add_progress(h, sh, &s->op[i]);
         }
     }
 }
@@ -87,18 +87,18 @@ static void make_stamp(const struct view *v, char out[STAMP_SIZE])
     struct hash h = {0, 0};
     char hex[33];
 
-    add(&h, &v->world, sizeof v->world);
-    add_text(&h, v->quorate ? "quorate" : v->problem);
-    add_number(&h, view_stalls(v));
-    add_number(&h, view_advice_stamp(v));
+    stamp_add(&h, &v->world, sizeof v->world);
+    stamp_add_text(&h, v->quorate ? "quorate" : v->problem);
+    stamp_add_number(&h, view_stalls(v));
+    stamp_add_number(&h, view_advice_stamp(v));
     if (v->journal != NULL) {
-        add_votes(&h, v->journal);
+        stamp_add_votes(&h, v->journal);
         for (uint32_t id = 1; id <= NODES_MAX; id++) {
-            add_number(&h, journal_is_foreign(v->journal, id));
+            stamp_add_number(&h, journal_is_foreign(v->journal, id));
         }
     }
     if (v->shell != NULL) {
-        add_shell(&h, v->shell, v->s);
+        stamp_add_shell(&h, v->shell, v->s);
     }
     hash_hex(h, hex);
     (void)snprintf(out, STAMP_SIZE, "%" PRIu64 ".%" PRIu64 ".%s", v->s->term, v->s->index, hex);
@@ -118,7 +118,7 @@ static bool read_stamp(const struct view *v, const char *stamp, uint64_t *index)
     return *index <= v->s->index;
 }
 
-static struct json_object *vms_since(const struct view *v, uint64_t index)
+static struct json_object *vms_changed_since(const struct view *v, uint64_t index)
 {
     struct json_object *list = json_object_new_array();
 
@@ -141,7 +141,7 @@ struct json_object *view_news(const struct view *v, const char *after)
     view_put_text(o, "stamp", stamp);
     if (after == NULL || strcmp(after, stamp) != 0) {
         view_put_bool(o, "some_vms", some);
-        view_put(o, "status", view_status_of(v, some ? vms_since(v, index) : view_vms(v)));
+        view_put(o, "status", view_status_of(v, some ? vms_changed_since(v, index) : view_vms(v)));
     }
     return o;
 }

@@ -11,7 +11,7 @@
 
 /* ---- nodes ---- */
 
-static void node_more(const struct view *v, const struct node *n, struct json_object *o)
+static void put_node_details(const struct view *v, const struct node *n, struct json_object *o)
 {
     struct json_object *vms = json_object_new_array(), *fences = json_object_new_array();
     struct buf b = BUF_INIT;
@@ -59,7 +59,7 @@ struct json_object *view_node(const struct view *v, const struct node *n, bool f
     view_put_id(o, "operation", n->op);
     view_put_text(o, "error", n->error);
     if (full) {
-        node_more(v, n, o);
+        put_node_details(v, n, o);
     }
     return o;
 }
@@ -78,7 +78,7 @@ struct json_object *view_nodes(const struct view *v)
 
 /* ---- VMs ---- */
 
-static struct json_object *settings(const struct option_row *rows, unsigned n, const void *base)
+static struct json_object *settings_object(const struct option_row *rows, unsigned n, const void *base)
 {
     struct json_object *o = json_object_new_object();
     char text[OPTION_TEXT_SIZE];
@@ -90,7 +90,7 @@ static struct json_object *settings(const struct option_row *rows, unsigned n, c
     return o;
 }
 
-static struct json_object *claims(const struct view *v, const struct vm *vm)
+static struct json_object *claims_array(const struct view *v, const struct vm *vm)
 {
     struct json_object *list = json_object_new_array();
 
@@ -104,7 +104,7 @@ static struct json_object *claims(const struct view *v, const struct vm *vm)
     return list;
 }
 
-static struct json_object *texts(const char *first, size_t stride, unsigned n)
+static struct json_object *string_array(const char *first, size_t stride, unsigned n)
 {
     struct json_object *list = json_object_new_array();
 
@@ -114,7 +114,7 @@ static struct json_object *texts(const char *first, size_t stride, unsigned n)
     return list;
 }
 
-static struct json_object *vm_ended(const struct view *v, const struct vm_end *end)
+static struct json_object *unexpected_stop_object(const struct view *v, const struct vm_end *end)
 {
     struct json_object *o = json_object_new_object();
 
@@ -127,7 +127,7 @@ static struct json_object *vm_ended(const struct view *v, const struct vm_end *e
 
 /* Adds the VM's notices, such as a needed restart, the guest's state and the last unexpected stop (feature
  * level 3). */
-static void vm_notes(const struct view *v, const struct vm *vm, struct json_object *o)
+static void put_vm_notices(const struct view *v, const struct vm *vm, struct json_object *o)
 {
     char why[TEXT_SIZE], gives[TEXT_SIZE];
     node_set to;
@@ -143,7 +143,7 @@ static void vm_notes(const struct view *v, const struct vm *vm, struct json_obje
     if (vm->set.check[0] != '\0') {
         view_put(o, "check", view_app_check(v, vm));
     }
-    view_put(o, "ended", vm->end.time_ms != 0 ? vm_ended(v, &vm->end) : NULL);
+    view_put(o, "ended", vm->end.time_ms != 0 ? unexpected_stop_object(v, &vm->end) : NULL);
     view_put_text(o, "next", vm->next != NULL ? vm->next->left : NULL);
     view_put(o, "tied_to", tied ? view_node_names(v, to) : NULL);
     view_put_text(o, "tied_why", tied ? why : NULL);
@@ -151,7 +151,7 @@ static void vm_notes(const struct view *v, const struct vm *vm, struct json_obje
 
 /* Lists the VM's files that are being moved or await deletion after a move. Returns NULL if there are
  * none. */
-static struct json_object *copies(const struct vm_copy *c)
+static struct json_object *moving_files_array(const struct vm_copy *c)
 {
     static const char *const keys[] = {
         [COPIED_NOT] = "copying", [COPIED] = "copied", [COPIED_LATER] = "later", [COPIED_WASTE] = "copied"};
@@ -168,20 +168,21 @@ static struct json_object *copies(const struct vm_copy *c)
     return list;
 }
 
-static void vm_more(const struct view *v, const struct vm *vm, struct json_object *o)
+static void put_vm_details(const struct view *v, const struct vm *vm, struct json_object *o)
 {
     const struct option_row *rows;
     unsigned n;
 
     view_put_text(o, "uuid", vm->uuid);
-    view_put(o, "disks", texts(vm->disk ? vm->disk[0] : NULL, sizeof vm->disk[0], vm->disks));
-    view_put(o, "networks", texts(vm->network ? vm->network[0] : NULL, sizeof vm->network[0], vm->networks));
+    view_put(o, "disks", string_array(vm->disk ? vm->disk[0] : NULL, sizeof vm->disk[0], vm->disks));
+    view_put(o, "networks",
+             string_array(vm->network ? vm->network[0] : NULL, sizeof vm->network[0], vm->networks));
     rows = vm_setting_rows(&n);
-    view_put(o, "settings", settings(rows, n, &vm->set));
+    view_put(o, "settings", settings_object(rows, n, &vm->set));
     view_put(o, "home", view_node_name(v, vm->home));
-    view_put(o, "claims", claims(v, vm));
+    view_put(o, "claims", claims_array(v, vm));
     view_put_text(o, "saved_state", vm->saved.tag ? vm->saved.path : NULL);
-    view_put(o, "moving_files", copies(vm->copy));
+    view_put(o, "moving_files", moving_files_array(vm->copy));
     view_put_text(o, "abroad", vm->abroad != ABROAD_NO ? vm->abroad_uri : NULL);
     view_put_text(o, "abroad_why", vm->abroad_text);
     view_put(o, "replica", view_replica(v, vm));
@@ -203,9 +204,9 @@ struct json_object *view_vm(const struct view *v, const struct vm *vm, bool full
     view_put_int(o, "cpus", vm->cpus);
     view_put_id(o, "operation", vm->op);
     view_put_text(o, "error", vm->error);
-    vm_notes(v, vm, o);
+    put_vm_notices(v, vm, o);
     if (full) {
-        vm_more(v, vm, o);
+        put_vm_details(v, vm, o);
     }
     return o;
 }
@@ -242,7 +243,7 @@ node_set volume_missing(const struct state *s, const struct volume *vol)
 
 /* Returns true if the volume's image locks were verified in both directions between all pairs of online
  * nodes (C5, C7). */
-static bool locks_proven(const struct volume *vol, node_set online)
+static bool volume_locks_verified(const struct volume *vol, node_set online)
 {
     if (online == 0) {
         return false;
@@ -257,7 +258,7 @@ static bool locks_proven(const struct volume *vol, node_set online)
 }
 
 /* Lists the agents that mount an exclusive volume, with one string per name or parameter (D5). */
-static struct json_object *agents_of(const struct view *v, const struct volume *vol)
+static struct json_object *volume_agents_array(const struct view *v, const struct volume *vol)
 {
     struct json_object *list = json_object_new_array();
     const char *at = vol->agents;
@@ -292,7 +293,7 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
     view_put_text(o, "error", vol->error);
     view_put_fields(v, o, &volume_type, vol);
     if (volume_is_exclusive(vol)) {
-        view_put(o, "agents", agents_of(v, vol));
+        view_put(o, "agents", volume_agents_array(v, vol));
         view_put(o, "may_be_mounted_on", view_node_names(v, vol->held));
     }
     if (default_volume(v->s, v->world.self) != NULL &&
@@ -314,7 +315,7 @@ struct json_object *view_volume(const struct view *v, const struct volume *vol, 
         view_put(o, "different_on", view_node_names(v, vol->id.different));
         view_put_text(o, "owner_cluster", vol->id.owner);
         view_put_int(o, "nonce", vol->id.current);
-        view_put_bool(o, "locks_proven", locks_proven(vol, online));
+        view_put_bool(o, "locks_proven", volume_locks_verified(vol, online));
         if (!volume_has_files(vol)) {
             view_put_bool(o, "disk_locks_proven", view_disk_locks_proven(v->s, online));
         }
@@ -343,9 +344,9 @@ struct json_object *view_fence(const struct view *v, const struct fence_device *
     for (unsigned i = 0; i < f->params; i++) {
         const char *value = f->param[i].value;
 
-        view_put(
-            params, f->param[i].key,
-            json_object_new_string(secrets ? value : secret_shown(SECRET_FENCE, f->param[i].key, value)));
+        view_put(params, f->param[i].key,
+                 json_object_new_string(
+                     secrets ? value : secret_value_or_mask(SECRET_FENCE, f->param[i].key, value)));
     }
     view_put(o, "parameters", params);
     return o;

@@ -10,7 +10,7 @@
 #include "shell/base/progress.h"
 
 /* Returns the fraction of VMs that have left the volume being drained. */
-static double drained(const struct state *s, const struct op *op)
+static double volume_drain_progress(const struct state *s, const struct op *op)
 {
     const struct volume *vol = state_volume(s, op->subject);
     unsigned done = 0, left = 0;
@@ -24,12 +24,12 @@ static double drained(const struct state *s, const struct op *op)
     return done + left > 0 ? (double)done / (done + left) : 0;
 }
 
-static struct json_object *progress(const struct view *v, const struct op *op)
+static struct json_object *operation_progress(const struct view *v, const struct op *op)
 {
     double p = op->state == OPS_DONE ? 1.0 : -1.0;
 
     if (op->state == OPS_RUNNING && op->kind == OP_VOLUME_DRAIN) {
-        p = drained(v->s, op);
+        p = volume_drain_progress(v->s, op);
     } else if (op->state == OPS_RUNNING && op->kind == OP_ROLLING && v->s->rolling.hosts != 0) {
         p = (double)__builtin_popcountll(v->s->rolling.done & v->s->rolling.hosts) /
             __builtin_popcountll(v->s->rolling.hosts);
@@ -66,7 +66,7 @@ static void put_bytes(const struct view *v, const struct op *op, struct json_obj
 }
 
 /* Adds a migration's memory pass, its dirty page rate, and the steps taken to make it converge. */
-static void put_live(const struct view *v, const struct op *op, struct json_object *o)
+static void put_migration_details(const struct view *v, const struct op *op, struct json_object *o)
 {
     const struct progress_live *live = v->shell != NULL ? shell_progress_live(v->shell, op->id) : NULL;
     bool runs = live != NULL && op->state == OPS_RUNNING && live->pass != 0;
@@ -94,13 +94,13 @@ static void put_results(const struct op *op, struct json_object *o)
 }
 
 /* Returns the name of the operation's subject if it is of the given kind, otherwise NULL. */
-static const char *name_of(const struct op *op, enum subject subject)
+static const char *subject_name(const struct op *op, enum subject subject)
 {
     return op_row(op->kind)->subject == subject ? op->subject : NULL;
 }
 
 /* Lists the child operations of a drain or resume. */
-static struct json_object *children(const struct view *v, const struct op *op)
+static struct json_object *child_operations(const struct view *v, const struct op *op)
 {
     struct json_object *list = json_object_new_array();
 
@@ -133,7 +133,7 @@ struct json_object *view_guess(const struct state *s, node_set drained)
 }
 
 /* Returns the forecast duration. For a drain, that is the time until its last VM has left. */
-static uint32_t foreseen_ms(const struct state *s, const struct op *op)
+static uint32_t forecast_ms(const struct state *s, const struct op *op)
 {
     uint32_t ms = op->ends_ms;
 
@@ -146,7 +146,7 @@ static uint32_t foreseen_ms(const struct state *s, const struct op *op)
 /* Adds the forecast and the measured duration and downtime. Unknown values are null. */
 static void put_times(const struct view *v, const struct op *op, struct json_object *o)
 {
-    uint32_t ends_ms = foreseen_ms(v->s, op);
+    uint32_t ends_ms = forecast_ms(v->s, op);
     bool foreseen = op->ends_ms != 0, ended = op->ended_ms != 0;
 
     view_put(o, "ends_ms", ends_ms != 0 ? json_object_new_int64(ends_ms) : NULL);
@@ -161,7 +161,7 @@ static void put_times(const struct view *v, const struct op *op, struct json_obj
 }
 
 /* Lists the VMs that block a drain, with the reasons. */
-static struct json_object *blocked(const struct view *v, const struct op *op, struct waits *waits)
+static struct json_object *drain_blockers(const struct view *v, const struct op *op, struct waits *waits)
 {
     struct json_object *list = json_object_new_array();
 
@@ -185,7 +185,7 @@ static struct json_object *blocked(const struct view *v, const struct op *op, st
 }
 
 /* Lists hints on how to unblock the VMs that a drain cannot move. */
-static struct json_object *remedies(const struct view *v, const struct op *op, struct waits *waits)
+static struct json_object *drain_remedies(const struct view *v, const struct op *op, struct waits *waits)
 {
     struct json_object *list = json_object_new_array();
 
@@ -206,7 +206,7 @@ static struct json_object *remedies(const struct view *v, const struct op *op, s
 
 /* Explains why a VM still uses the volume after its disks have moved, usually because of a template that
  * other VMs share. */
-static void name_rest(const struct vm *vm, const struct volume *vol, char out[TEXT_SIZE])
+static void explain_leftover_file(const struct vm *vm, const struct volume *vol, char out[TEXT_SIZE])
 {
     (void)snprintf(out, TEXT_SIZE, "some of the VM's files could not be moved");
     for (unsigned i = 0; vol != NULL && i < vm->disks; i++) {
@@ -219,7 +219,8 @@ static void name_rest(const struct vm *vm, const struct volume *vol, char out[TE
 }
 
 /* Explains why a VM has not left a drained volume, from its last storage migration or else its last error. */
-static void stays_why(const struct state *s, const struct vm *vm, const struct op *drain, char out[TEXT_SIZE])
+static void explain_unmoved_vm(const struct state *s, const struct vm *vm, const struct op *drain,
+                               char out[TEXT_SIZE])
 {
     for (unsigned i = s->ops; i > 0; i--) {
         const struct op *o = &s->op[i - 1];
@@ -228,7 +229,7 @@ static void stays_why(const struct state *s, const struct vm *vm, const struct o
             if (o->error[0] != '\0') {
                 (void)snprintf(out, TEXT_SIZE, "%s", o->error);
             } else {
-                name_rest(vm, state_volume(s, drain->subject), out);
+                explain_leftover_file(vm, state_volume(s, drain->subject), out);
             }
             return;
         }
@@ -238,7 +239,7 @@ static void stays_why(const struct state *s, const struct vm *vm, const struct o
 }
 
 /* Lists the VMs that a volume drain has left behind, with the reasons. */
-static struct json_object *staying(const struct view *v, const struct op *op)
+static struct json_object *volume_drain_blockers(const struct view *v, const struct op *op)
 {
     struct json_object *list = json_object_new_array();
 
@@ -249,7 +250,7 @@ static struct json_object *staying(const struct view *v, const struct op *op)
             struct json_object *o = json_object_new_object();
             char why[TEXT_SIZE];
 
-            stays_why(v->s, vm, op, why);
+            explain_unmoved_vm(v->s, vm, op, why);
             view_put_text(o, "vm", vm->name);
             view_put_text(o, "why", why);
             append_json(list, o);
@@ -262,8 +263,8 @@ static void put_drain(const struct view *v, const struct op *op, struct json_obj
 {
     struct waits *waits = op->state != OPS_DONE ? core_waits_new(v->s, &v->world) : NULL;
 
-    view_put(o, "blocked", blocked(v, op, waits));
-    view_put(o, "remedies", remedies(v, op, waits));
+    view_put(o, "blocked", drain_blockers(v, op, waits));
+    view_put(o, "remedies", drain_remedies(v, op, waits));
     core_waits_free(waits);
 }
 
@@ -288,17 +289,17 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
 
     view_put_id(o, "id", op->id);
     view_put_text(o, "kind", op_row(op->kind)->word);
-    view_put_text(o, "vm", name_of(op, OF_VM));
+    view_put_text(o, "vm", subject_name(op, OF_VM));
     view_put(o, "from", view_node_name(v, op->from));
     view_put(o, "to", view_node_name(v, op->to));
     view_put_text(o, "state", op_state_key(op->state));
-    view_put(o, "progress", progress(v, op));
+    view_put(o, "progress", operation_progress(v, op));
     view_put_time(o, "started", op->started_ms);
     view_put_time(o, "ended", op->ended_ms);
     view_put_text(o, "error", op->error);
     view_put(o, "node", view_node_name(v, op->node));
-    view_put_text(o, "volume", name_of(op, OF_VOLUME));
-    view_put_text(o, "fence", name_of(op, OF_FENCE));
+    view_put_text(o, "volume", subject_name(op, OF_VOLUME));
+    view_put_text(o, "fence", subject_name(op, OF_FENCE));
     view_put_id(o, "parent", op->parent);
     view_put_text(o, "by", op->by);
     view_put_text(o, "why", op->why);
@@ -307,18 +308,18 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     view_put_cancelling(v, op, o);
     if (op->kind == OP_LIVE || op->kind == OP_QUICK ||
         (op->kind == OP_STORAGE && (op->phase & FIRMWARE_NOTED) != 0)) {
-        put_live(v, op, o);
+        put_migration_details(v, op, o);
     }
     put_results(op, o);
-    if (full && name_of(op, OF_VM) != NULL && op->state < OPS_DONE) {
+    if (full && subject_name(op, OF_VM) != NULL && op->state < OPS_DONE) {
         put_op_waits(v, op, o);
-    } else if (full && name_of(op, OF_VOLUME) != NULL && op->state < OPS_DONE) {
+    } else if (full && subject_name(op, OF_VOLUME) != NULL && op->state < OPS_DONE) {
         const struct volume *vol = state_volume(v->s, op->subject);
 
         view_put_text(o, "waits", vol != NULL && vol->error[0] != '\0' ? vol->error : NULL);
     }
     if (full && (op->kind == OP_DRAIN || op->kind == OP_RESUME || op->kind == OP_VOLUME_DRAIN)) {
-        view_put(o, "operations", children(v, op));
+        view_put(o, "operations", child_operations(v, op));
     }
     if (op->at_ms != 0) {
         view_put_time(o, "scheduled", op->at_ms);
@@ -330,7 +331,7 @@ struct json_object *view_operation(const struct view *v, const struct op *op, bo
     } else if (full && op->kind == OP_DRAIN) {
         put_drain(v, op, o);
     } else if (full && op->kind == OP_VOLUME_DRAIN) {
-        view_put(o, "blocked", staying(v, op));
+        view_put(o, "blocked", volume_drain_blockers(v, op));
     } else if (full && op->kind == OP_RESUME) {
         view_put(o, "blocked", json_object_new_array());
     }

@@ -14,7 +14,7 @@
 #include "core/state_edit.h"
 
 /* A full disk affects the event history first, because the journal has reserved space. */
-static void trail_problem(const struct view *v, struct json_object *list)
+static void history_problem(const struct view *v, struct json_object *list)
 {
     const char *why = v->shell != NULL ? shell_trail_error(v->shell) : NULL;
 
@@ -53,7 +53,7 @@ static void witness_problem(const struct view *v, struct json_object *list)
 }
 
 /* Reports other nodes that are not writing to the witness (A12). */
-static void far_problem(const struct view *v, struct json_object *list)
+static void peer_witness_problem(const struct view *v, struct json_object *list)
 {
     node_set far = view_far_from_witness(v);
     char names[400];
@@ -68,7 +68,7 @@ static void far_problem(const struct view *v, struct json_object *list)
 }
 
 /* Warns about a two-node cluster without a witness, before one of the hosts fails. */
-static void lone_vote_problem(const struct view *v, struct json_object *list)
+static void no_witness_problem(const struct view *v, struct json_object *list)
 {
     char text[200], hint[NAME_SIZE + 64];
 
@@ -79,7 +79,7 @@ static void lone_vote_problem(const struct view *v, struct json_object *list)
 }
 
 /* Reports slow failure detection. corosync's default timeouts grow with the number of nodes (S2, L1). */
-static void slow_ring_problem(const struct view *v, struct json_object *list)
+static void slow_detection_problem(const struct view *v, struct json_object *list)
 {
     uint32_t ms = v->shell != NULL ? shell_slow_ring_ms(v->shell) : 0;
 
@@ -94,7 +94,7 @@ static void slow_ring_problem(const struct view *v, struct json_object *list)
 }
 
 /* Reports that this node is stopping or pausing its VMs for lack of quorum (S2, W5). */
-static void vms_end_problem(const struct view *v, struct json_object *list)
+static void self_fencing_problem(const struct view *v, struct json_object *list)
 {
     const char *what = v->shell != NULL && !v->quorate ? shell_vms_end(v->shell) : NULL;
 
@@ -107,7 +107,7 @@ static void vms_end_problem(const struct view *v, struct json_object *list)
 }
 
 /* Reports nodes that cannot honor no_quorum=reset, because they have no trusted watchdog (W5). */
-static void unwatched_problem(const struct view *v, struct json_object *list)
+static void no_watchdog_problem(const struct view *v, struct json_object *list)
 {
     node_set without = 0;
     char names[400];
@@ -129,7 +129,7 @@ static void unwatched_problem(const struct view *v, struct json_object *list)
 
 /* Reports an unsafe corosync quorum setting. An existing cluster keeps working, because it counts its own
  * votes (A10). */
-static void odd_quorum_problem(const struct view *v, struct json_object *list)
+static void unsafe_quorum_problem(const struct view *v, struct json_object *list)
 {
     const struct err *odd = v->shell != NULL ? shell_odd_quorum(v->shell) : NULL;
 
@@ -162,7 +162,7 @@ static void disarmed_problem(const struct view *v, struct json_object *list)
 }
 
 /* Reports nodes whose older version keeps the feature level from rising (A13). */
-static void level_problem(const struct view *v, struct json_object *list)
+static void mixed_versions_problem(const struct view *v, struct json_object *list)
 {
     node_set old = 0;
     unsigned newest = v->s->level;
@@ -189,7 +189,7 @@ static void level_problem(const struct view *v, struct json_object *list)
     }
 }
 
-static bool is_leaving(const struct view *v, const struct vm *vm)
+static bool owner_is_draining(const struct view *v, const struct vm *vm)
 {
     const struct node *owner = state_node(v->s, vm->owner);
 
@@ -198,7 +198,7 @@ static bool is_leaving(const struct view *v, const struct vm *vm)
 
 /* Returns true if the VM should be running or leaving a drained node, but has no operation in progress. A
  * VM on a lost node is reported with that node instead. */
-static bool is_amiss(const struct view *v, const struct vm *vm)
+static bool vm_is_stuck(const struct view *v, const struct vm *vm)
 {
     const char *state = vm_state_key(v->s, vm);
 
@@ -208,18 +208,18 @@ static bool is_amiss(const struct view *v, const struct vm *vm)
     if (view_start_is_refused(vm) || (vm->claims == 0 && view_image_is_deleted(vm))) {
         return false;
     }
-    if (is_leaving(v, vm)) {
+    if (owner_is_draining(v, vm)) {
         return true;
     }
     return vm->wanted == WANT_RUNNING && !vm->suspended && strcmp(state, "running") != 0;
 }
 
 /* A VM without a waiting reason or an error is about to be handled automatically, so it is not reported. */
-static void amiss_problem(const struct view *v, struct waits *waits, const struct vm *vm,
-                          struct json_object *list)
+static void stuck_vm_problem(const struct view *v, struct waits *waits, const struct vm *vm,
+                             struct json_object *list)
 {
     const char *why = core_waits_of(waits, vm);
-    bool leaving = is_leaving(v, vm);
+    bool leaving = owner_is_draining(v, vm);
     char hint[160];
 
     if (why[0] != '\0' || vm->error[0] != '\0') {
@@ -234,14 +234,14 @@ static void amiss_problem(const struct view *v, struct waits *waits, const struc
 
 /* Returns true if the VM cannot migrate, or can run only on some nodes. This is reported before a drain or
  * node loss makes it urgent. */
-static bool is_bound(const struct view *v, const struct vm *vm)
+static bool vm_is_immobile(const struct view *v, const struct vm *vm)
 {
     node_set to;
 
     return vm->fixed[0] != '\0' || (vm_is_tied(v->s, vm, &to, NULL) && !view_image_is_deleted(vm));
 }
 
-static void tied_hint(const struct view *v, const struct vm *vm, char hint[TEXT_SIZE])
+static void host_dependency_hint(const struct view *v, const struct vm *vm, char hint[TEXT_SIZE])
 {
     const char *local = vm_missing_disk(v->s, vm, 0);
 
@@ -277,22 +277,22 @@ static void tied_hint(const struct view *v, const struct vm *vm, char hint[TEXT_
 
 /* Returns true if the VM should be running but no node has what it needs. This is reported as one problem,
  * together with its cause. */
-static bool is_stranded(const struct view *v, const struct vm *vm)
+static bool vm_fits_no_node(const struct view *v, const struct vm *vm)
 {
     node_set to;
 
     return vm->claims == 0 && vm->wanted == WANT_RUNNING && vm_is_tied(v->s, vm, &to, NULL) && to == 0;
 }
 
-static void bound_problem(const struct view *v, const struct vm *vm, struct json_object *list)
+static void immobile_vm_problem(const struct view *v, const struct vm *vm, struct json_object *list)
 {
     const struct node *owner = state_node(v->s, vm->owner);
     char why[TEXT_SIZE], hint[TEXT_SIZE], names[400];
     node_set to;
     bool tied = vm_is_tied(v->s, vm, &to, why);
 
-    tied_hint(v, vm, hint);
-    if (is_stranded(v, vm)) {
+    host_dependency_hint(v, vm, hint);
+    if (vm_fits_no_node(v, vm)) {
         view_put_problem(list, PROBLEM_VM_NOT_RUNNING, vm->name, hint,
                          "VM '%s' should be running but is not, and cannot run on any node: %s", vm->name,
                          why);
@@ -323,7 +323,7 @@ static void restart_problem(const struct vm *vm, struct json_object *list)
                      vm->stuck_live ? "; live migration is not possible until then" : "");
 }
 
-static void guest_problem(const struct vm *vm, struct json_object *list)
+static void hung_guest_problem(const struct vm *vm, struct json_object *list)
 {
     char hint[TEXT_SIZE], since[32] = "?";
 
@@ -344,24 +344,24 @@ static void vm_problems(const struct view *v, struct json_object *list)
 
     for (unsigned i = 0; i < v->s->vms; i++) {
         const struct vm *vm = v->s->vm[i];
-        bool amiss = is_amiss(v, vm), bound = is_bound(v, vm), restart = vm->restart[0] != '\0';
+        bool amiss = vm_is_stuck(v, vm), bound = vm_is_immobile(v, vm), restart = vm->restart[0] != '\0';
         bool hangs = vm->guest == GUEST_HANGS, fails = vm->check.state == CHECK_FAILED;
 
         if (json_object_array_length(list) >= most) {
             more += amiss || bound || restart || hangs || fails;
             continue;
         }
-        if (amiss && !is_stranded(v, vm)) {
-            amiss_problem(v, waits, vm, list);
+        if (amiss && !vm_fits_no_node(v, vm)) {
+            stuck_vm_problem(v, waits, vm, list);
         }
         if (bound) {
-            bound_problem(v, vm, list);
+            immobile_vm_problem(v, vm, list);
         }
         if (restart) {
             restart_problem(vm, list);
         }
         if (hangs) {
-            guest_problem(vm, list);
+            hung_guest_problem(vm, list);
         }
         if (fails) {
             view_app_check_problem(v, vm, list);
@@ -376,7 +376,7 @@ static void vm_problems(const struct view *v, struct json_object *list)
 }
 
 /* Returns true if any node is not online. */
-static bool incomplete(const struct state *s)
+static bool any_node_not_online(const struct state *s)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (state_node(s, id) != NULL && state_node(s, id)->state != NODE_ONLINE) {
@@ -388,7 +388,7 @@ static bool incomplete(const struct state *s)
 
 /* Reports daemons that are reachable but cannot join. The state may show such a node as offline, or not at
  * all. */
-static void stranger_problems(const struct view *v, struct json_object *list)
+static void cannot_join_problems(const struct view *v, struct json_object *list)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(v->s, id);
@@ -443,7 +443,7 @@ struct json_object *view_problems(const struct view *v)
             "no quorum: %s; changes are refused, and this status may be out of date (reachable nodes: %s)",
             v->problem, view_who_answers(v, names));
     } else if (v->s->startup && v->s->level < 2 &&
-               incomplete(v->s)) { /* from level 2 on, see absent_problem() */
+               any_node_not_online(v->s)) { /* from level 2 on, see absent_problem() */
         view_put_problem(list, PROBLEM_CLUSTER_STARTING, v->cluster,
                          "to see which nodes are missing: clusterctl node list",
                          "the cluster has just started and is waiting for the remaining nodes to join");
@@ -453,18 +453,18 @@ struct json_object *view_problems(const struct view *v)
                          "on the node whose state differs, run: systemctl restart clusterd", "%s",
                          shell_alarm(v->shell));
     }
-    trail_problem(v, list);
+    history_problem(v, list);
     witness_problem(v, list);
-    far_problem(v, list);
-    lone_vote_problem(v, list);
-    slow_ring_problem(v, list);
-    odd_quorum_problem(v, list);
-    vms_end_problem(v, list);
-    unwatched_problem(v, list);
+    peer_witness_problem(v, list);
+    no_witness_problem(v, list);
+    slow_detection_problem(v, list);
+    unsafe_quorum_problem(v, list);
+    self_fencing_problem(v, list);
+    no_watchdog_problem(v, list);
     disarmed_problem(v, list);
     view_spare_problem(v, list);
-    level_problem(v, list);
-    stranger_problems(v, list);
+    mixed_versions_problem(v, list);
+    cannot_join_problems(v, list);
     view_node_problems(v, list);
     view_fence_problems(v, list);
     view_alert_problems(v, list);

@@ -54,7 +54,7 @@ static void last_copy_problem(const struct view *v, const struct vm *vm, struct 
     const struct volume *volume;
     struct image_entry lost;
 
-    if (!vm_is_last_copy(v->s, vm, &lost) || !last_copy_say(v->s, vm, why, backup)) {
+    if (!vm_holds_last_copy(v->s, vm, &lost) || !last_copy_describe(v->s, vm, why, backup)) {
         return;
     }
     volume = vm_volume(v->s, lost.path);
@@ -67,7 +67,7 @@ static void last_copy_problem(const struct view *v, const struct vm *vm, struct 
                      "VM '%s' will lose all data on disk %s when it stops: %s", vm->name, lost.target, why);
 }
 
-static const struct vm *user_of(const struct state *s, const char *path)
+static const struct vm *vm_using_disk(const struct state *s, const char *path)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         if (disks_have(s->vm[i]->disk, s->vm[i]->disks, path)) {
@@ -86,7 +86,7 @@ static void overlay_problem(const struct view *v, const struct vm *vm, struct js
     struct image_entry entry;
 
     while (image_list_next(&at, &entry)) {
-        const struct vm *clone = entry.kind == IMAGE_OVERLAY ? user_of(v->s, entry.path) : NULL;
+        const struct vm *clone = entry.kind == IMAGE_OVERLAY ? vm_using_disk(v->s, entry.path) : NULL;
 
         if (clone != NULL && clone != vm) {
             (void)snprintf(hint, sizeof hint,

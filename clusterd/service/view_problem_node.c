@@ -18,14 +18,14 @@ static bool has_fence_device(const struct state *s, uint32_t node)
     return false;
 }
 
-static const char *who_waits(unsigned n, char out[32])
+static const char *waiting_vms_text(unsigned n, char out[32])
 {
     (void)snprintf(out, 32, n == 1 ? "%u VM is waiting" : "%u VMs are waiting", n);
     return out;
 }
 
 /* Reports a lost node: the state of its fencing, and how many VMs are waiting for it (S3). */
-static void unclean_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void lost_node_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     bool fencing = strcmp(node_state_key(v->s, n), "fencing") == 0;
     bool failed = n->fence_tries > 0 && n->error[0] != '\0'; /* shown during a slow retry too */
@@ -51,7 +51,7 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
     } else if (!fence_is_possible(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait,
                        "it has no verified fence device, so an operator must confirm that it is powered off");
-    } else if (node_is_cut_off(v->s, n->id)) {
+    } else if (node_is_disk_fenced(v->s, n->id)) {
         (void)snprintf(wait, sizeof wait,
                        "%.300s; a VM restarts on another node only if the lost node is blocked from writing "
                        "to all of that VM's disks%s",
@@ -73,11 +73,11 @@ static void unclean_problem(const struct view *v, const struct node *n, struct j
                      (v->world.beating & NODE_BIT(n->id)) != 0
                          ? " (unreachable, but still running: it writes to the witness)"
                          : "",
-                     wait, who_waits(waiting, vms));
+                     wait, waiting_vms_text(waiting, vms));
 }
 
 /* Reports a node that was lost repeatedly, in addition to any problem with its current state. */
-static void unsteady_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void unstable_node_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     char hint[300];
 
@@ -110,7 +110,7 @@ static void libvirt_problem(const struct view *v, const struct node *n, struct j
 }
 
 /* Reports a node that is reachable but unhealthy. */
-static void ailing_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void unhealthy_node_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     node_set bit = NODE_BIT(n->id);
     enum problem problem = PROBLEM_NODE_UNRESPONSIVE;
@@ -143,7 +143,7 @@ static void ailing_problem(const struct view *v, const struct node *n, struct js
 }
 
 /* Reports a node whose clusterd was stopped deliberately, and whose corosync has stopped since (N2). */
-static void gone_down_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void shut_down_node_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     int64_t gone = v->shell != NULL ? shell_gone_ms(v->shell, n->id) : 0;
     unsigned vms = view_vms_on(v->s, n->id);
@@ -173,7 +173,7 @@ static void evicted_problem(const struct node *n, struct json_object *list)
 }
 
 /* Reports an incomplete drain. Stopped VMs count too, if the drain could not assign them to another node. */
-static void undrained_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void incomplete_drain_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     unsigned left = 0;
     char hint[300];
@@ -194,7 +194,7 @@ static void undrained_problem(const struct view *v, const struct node *n, struct
 
 /* Reports a node that cannot finish joining, because node `by` may still be running a fence agent against
  * it (N1). */
-static void barred_problem(const struct node *n, const struct node *by, struct json_object *list)
+static void join_blocked_problem(const struct node *n, const struct node *by, struct json_object *list)
 {
     bool lost = by->state == NODE_UNCLEAN;
     char hint[300];
@@ -215,7 +215,7 @@ static void barred_problem(const struct node *n, const struct node *by, struct j
 
 /* Formats the deadline and the hint for a node that is absent after a cold start. The host may still be
  * booting, which only an operator can tell. */
-static void awaited(const struct view *v, const struct node *n, char until[64], char hint[200])
+static void format_awaited_node(const struct view *v, const struct node *n, char until[64], char hint[200])
 {
     bool fenced = fence_is_possible(v->s, n->id);
     char when[32];
@@ -235,11 +235,11 @@ static void absent_problem(const struct view *v, const struct node *n, struct js
 {
     char until[64], hint[200], vms[32];
 
-    awaited(v, n, until, hint);
+    format_awaited_node(v, n, until, hint);
     view_put_problem(list, PROBLEM_NODE_AWAITED, n->name, hint,
                      "node '%s' has not joined since the cluster started and will be treated as failed "
                      "(declared lost) %s; %s",
-                     n->name, until, who_waits(view_vms_on(v->s, n->id), vms));
+                     n->name, until, waiting_vms_text(view_vms_on(v->s, n->id), vms));
 }
 
 void view_explain_awaited(const struct view *v, node_set nodes, const struct explanation *e)
@@ -250,7 +250,7 @@ void view_explain_awaited(const struct view *v, node_set nodes, const struct exp
         const struct node *n = state_node(v->s, (uint32_t)__builtin_ctzll(nodes) + 1);
 
         if (n != NULL && node_may_come(v->s, n)) {
-            awaited(v, n, until, hint);
+            format_awaited_node(v, n, until, hint);
             (void)snprintf(text, sizeof text,
                            "node '%s' has not joined since the cluster started and will be declared lost %s",
                            n->name, until);
@@ -261,14 +261,14 @@ void view_explain_awaited(const struct view *v, node_set nodes, const struct exp
 
 /* Returns true if the node disappeared while there was no quorum. It has not been declared lost yet, so
  * its state is still online (N2). */
-static bool is_awaited_back(const struct view *v, const struct node *n)
+static bool is_absent_since_quorum_loss(const struct view *v, const struct node *n)
 {
     return v->quorate && n->state == NODE_ONLINE &&
            (v->world.coming & ~v->world.present & NODE_BIT(n->id)) != 0;
 }
 
 /* Reports a node whose outdated corosync.conf delays the addition of a new node (A9). */
-static void unlisted_problem(const struct view *v, const struct node *n, struct json_object *list)
+static void node_add_blocked_problem(const struct view *v, const struct node *n, struct json_object *list)
 {
     char hint[300];
 
@@ -290,12 +290,12 @@ static void unlisted_problem(const struct view *v, const struct node *n, struct 
 
 /* Returns a volume that the node uses and that its fence devices do not cover, or NULL. VMs on that volume
  * cannot restart if the node is lost (D7). */
-static const struct volume *unguarded(const struct state *s, uint32_t node)
+static const struct volume *find_unfenced_volume(const struct state *s, uint32_t node)
 {
-    for (unsigned i = 0; i < s->volumes && fences_of_power(s, node) == 0; i++) {
+    for (unsigned i = 0; i < s->volumes && count_power_fences(s, node) == 0; i++) {
         const struct volume *v = s->volume[i];
 
-        if ((v->online & NODE_BIT(node)) != 0 && !volume_is_cut_off(s, v, node, true)) {
+        if ((v->online & NODE_BIT(node)) != 0 && !volume_is_disk_fenced(s, v, node, true)) {
             return v;
         }
     }
@@ -304,7 +304,7 @@ static const struct volume *unguarded(const struct state *s, uint32_t node)
 
 /* Reports nodes that are fenced from their disks, and nodes whose disk fencing does not cover all volumes
  * (D7). */
-static void disk_problems(const struct view *v, struct json_object *list)
+static void disk_fencing_problems(const struct view *v, struct json_object *list)
 {
     const struct volume *open = NULL;
     node_set nodes = 0;
@@ -316,15 +316,16 @@ static void disk_problems(const struct view *v, struct json_object *list)
         if (n == NULL || n->state != NODE_ONLINE || !has_fence_device(v->s, id)) {
             continue;
         }
-        if (node_is_cut_off(v->s, id)) {
+        if (node_is_disk_fenced(v->s, id)) {
             (void)snprintf(hint, sizeof hint,
                            "drain the node (clusterctl node drain %s), then reboot the host", n->name);
             view_put_problem(list, PROBLEM_NODE_DISKS_FENCED, n->name, hint,
                              "node '%s' was fenced from its disks and cannot use them until it has rebooted",
                              n->name);
         }
-        if (n->armed_ms == 0 && unguarded(v->s, id) != NULL) { /* a watchdog would allow recovery (W2) */
-            open = unguarded(v->s, id);
+        if (n->armed_ms == 0 &&
+            find_unfenced_volume(v->s, id) != NULL) { /* a watchdog would allow recovery (W2) */
+            open = find_unfenced_volume(v->s, id);
             nodes |= NODE_BIT(id);
         }
     }
@@ -366,13 +367,13 @@ static void additional_problems(const struct view *v, const struct node *n, stru
     node_set bit = NODE_BIT(n->id);
 
     if (n->unlisted && (n->state != NODE_ONLINE || (v->world.unstored & bit) != 0)) {
-        unlisted_problem(v, n, list);
+        node_add_blocked_problem(v, n, list);
     }
     if (n->outcast && n->state == NODE_UNCLEAN && (v->world.present & bit) != 0) {
         evicted_problem(n, list);
     }
     if (n->unsteady) {
-        unsteady_problem(v, n, list);
+        unstable_node_problem(v, n, list);
     }
     if (n->certificate[0] != '\0') {
         certificate_problem(n, list);
@@ -388,21 +389,21 @@ static void state_problem(const struct view *v, const struct node *n, struct jso
     if (node_may_come(v->s, n) && (v->world.present & bit) == 0) {
         absent_problem(v, n, list);
     } else if (n->state == NODE_UNCLEAN) {
-        unclean_problem(v, n, list);
+        lost_node_problem(v, n, list);
     } else if (node_barred_by(v->s, n) != NULL) {
-        barred_problem(n, node_barred_by(v->s, n), list);
+        join_blocked_problem(n, node_barred_by(v->s, n), list);
     } else if ((v->world.stopped & ~v->world.ring & bit) != 0) {
-        gone_down_problem(v, n, list);
+        shut_down_node_problem(v, n, list);
     } else if (core_ailment(&v->world, n->id) != NULL) {
-        ailing_problem(v, n, list);
-    } else if (is_awaited_back(v, n)) {
+        unhealthy_node_problem(v, n, list);
+    } else if (is_absent_since_quorum_loss(v, n)) {
         view_put_problem(
             list, PROBLEM_NODE_AWAITED, n->name,
             "check that the host is up, then run on that host: systemctl status corosync clusterd",
             "quorum is restored, but node '%s' has not rejoined; the node will be treated as failed "
             "(declared lost) after a grace period of %s; %s",
             n->name, duration_text(v->s->opt.restart_grace_ms).text,
-            who_waits(view_vms_on(v->s, n->id), vms));
+            waiting_vms_text(view_vms_on(v->s, n->id), vms));
     } else if (n->state == NODE_GRACE) {
         view_put_problem(list, PROBLEM_DAEMON_LOST, n->name,
                          "check clusterd on that host: systemctl status clusterd",
@@ -410,7 +411,7 @@ static void state_problem(const struct view *v, const struct node *n, struct jso
                          "will be fenced unless clusterd returns within %s",
                          n->name, duration_text(v->s->opt.restart_grace_ms).text);
     } else if (n->state == NODE_ONLINE && n->mode == MODE_DRAINING && n->op == 0) {
-        undrained_problem(v, n, list);
+        incomplete_drain_problem(v, n, list);
     } else if (n->state == NODE_OFFLINE && n->fenced) {
         fenced_problem(n, list);
     } else if (n->sleep.state == SLEEP_FAILED) {
@@ -466,6 +467,6 @@ void view_node_problems(const struct view *v, struct json_object *list)
             state_problem(v, n, list);
         }
     }
-    disk_problems(v, list);
+    disk_fencing_problems(v, list);
     shared_problems(v, list);
 }

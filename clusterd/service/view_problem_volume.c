@@ -11,7 +11,7 @@
 #define VMS_NAMED 3 /* further VMs are only counted */
 
 /* Warns about a nearly full volume before its VMs pause. A volume without VMs is not reported. */
-static void low_problem(const struct view *v, const struct volume *vol, struct json_object *list)
+static void nearly_full_problem(const struct view *v, const struct volume *vol, struct json_object *list)
 {
     char names[VMS_NAMED * (NAME_SIZE + 2) + 32] = "";
     unsigned vms = 0;
@@ -37,7 +37,7 @@ static void low_problem(const struct view *v, const struct volume *vol, struct j
 }
 
 /* Reports an exclusive volume that is mounted on several nodes, or on none (D5). */
-static void exclusive_problem(const struct view *v, const struct volume *vol, struct json_object *list)
+static void exclusive_mount_problem(const struct view *v, const struct volume *vol, struct json_object *list)
 {
     node_set held = vol->held & ~vol->online;
     char names[400], hint[TEXT_SIZE];
@@ -83,7 +83,7 @@ static void describe_loss(const struct view *v, const struct volume *vol, const 
                     "its VMs on that volume are stalled, and the node is not fenced automatically: %.300s",
                     why);
     } else {
-        loss_say(v->s, vol, n->id, what);
+        loss_describe(v->s, vol, n->id, what);
     }
     text_format(hint, TEXT_SIZE, "restore the node's connection to the storage; %s %s",
                 blocked && node_is_dispensable(v->s, n, why)
@@ -93,7 +93,7 @@ static void describe_loss(const struct view *v, const struct volume *vol, const 
 }
 
 /* Reports each node that has lost access to the volume (D8). */
-static void loss_problems(const struct view *v, const struct volume *vol, struct json_object *list)
+static void lost_access_problems(const struct view *v, const struct volume *vol, struct json_object *list)
 {
     for (node_set left = vol->lost; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
@@ -104,7 +104,7 @@ static void loss_problems(const struct view *v, const struct volume *vol, struct
             continue; /* the node's own, more serious problem is reported */
         }
         if ((vol->id.different & NODE_BIT(id)) != 0 && exclusive_user(v->s, vol, id) == NULL) {
-            continue; /* different_problem() reports the cause and the remedy */
+            continue; /* wrong_storage_problem() reports the cause and the remedy */
         }
         (void)view_local_time(vol->lost_ms[id], since);
         describe_loss(v, vol, n, what, hint);
@@ -115,7 +115,7 @@ static void loss_problems(const struct view *v, const struct volume *vol, struct
 }
 
 /* Reports a volume whose storage differs between nodes, or is not the expected storage (D9). */
-static void different_problem(const struct view *v, const struct volume *vol, struct json_object *list)
+static void wrong_storage_problem(const struct view *v, const struct volume *vol, struct json_object *list)
 {
     node_set different = vol->id.different;
     char names[400], others[400], hint[TEXT_SIZE];
@@ -165,7 +165,7 @@ static void identity_problems(const struct view *v, const struct volume *vol, st
     char names[400];
 
     if (vol->id.different != 0 || vol->id.disputed) {
-        different_problem(v, vol, list);
+        wrong_storage_problem(v, vol, list);
     }
     for (unsigned i = 0; i < v->s->vms && vol->id.different != 0; i++) {
         const struct vm *vm = v->s->vm[i];
@@ -196,8 +196,8 @@ void view_volume_problems(const struct view *v, struct json_object *list)
         node_set missing = volume_missing(v->s, vol) & ~vol->lost & ~vol->id.different & ~vol->online;
 
         identity_problems(v, vol, list);
-        exclusive_problem(v, vol, list);
-        loss_problems(v, vol, list);
+        exclusive_mount_problem(v, vol, list);
+        lost_access_problems(v, vol, list);
         if (missing != 0 && !vol->removing) {
             char names[400], hint[TEXT_SIZE];
 
@@ -218,7 +218,7 @@ void view_volume_problems(const struct view *v, struct json_object *list)
         }
         if (vol->online != 0 && volume_has_files(vol) &&
             vol->free_bytes < volume_low_bytes(vol->size_bytes)) {
-            low_problem(v, vol, list);
+            nearly_full_problem(v, vol, list);
         }
     }
 }

@@ -14,7 +14,7 @@ static bool is_witness(const struct journal_peer_status *p)
 
 /* Counts the nodes that have a vote, including suspended votes. The witness votes only while this number
  * is even. */
-static unsigned voters(const struct journal_status *j)
+static unsigned count_voting_nodes(const struct journal_status *j)
 {
     unsigned n = 0;
 
@@ -24,12 +24,12 @@ static unsigned voters(const struct journal_status *j)
     return n;
 }
 
-static node_set beating(const struct view *v)
+static node_set witness_writers(const struct view *v)
 {
     return v->shell != NULL ? shell_witness_writers(v->shell) : 0;
 }
 
-static struct json_object *vote(const struct view *v, const struct journal_peer_status *p)
+static struct json_object *member_object(const struct view *v, const struct journal_peer_status *p)
 {
     struct json_object *o = json_object_new_object();
 
@@ -55,13 +55,15 @@ static const char *witness_state(const struct journal_status *j, bool here)
 {
     for (size_t i = 0; i < j->n_peers; i++) {
         if (here && is_witness(&j->peers[i])) {
-            return j->peers[i].member.votes > 0 ? "votes" : voters(j) % 2 != 0 ? "idle" : "joining";
+            return j->peers[i].member.votes > 0     ? "votes"
+                   : count_voting_nodes(j) % 2 != 0 ? "idle"
+                                                    : "joining";
         }
     }
     return here ? "joining" : "missing";
 }
 
-static struct json_object *witness(const struct view *v, const struct journal_status *j)
+static struct json_object *witness_object(const struct view *v, const struct journal_status *j)
 {
     const struct witness *w = &v->s->witness;
     struct journal_witness_status s = {0};
@@ -85,14 +87,15 @@ static struct json_object *witness(const struct view *v, const struct journal_st
     view_put_time(o, "since", w->since_ms);
     view_put_text(o, "state", w->removing ? "removing" : witness_state(j, s.here));
     view_put_text(o, "problem", err.msg[0] != '\0' ? err.msg : slow);
-    view_put(o, "heartbeats", view_node_names(v, beating(v)));
+    view_put(o, "heartbeats", view_node_names(v, witness_writers(v)));
     return o;
 }
 
 /* ---- tolerable failures ---- */
 
 /* Lists the present voters, such as "node1, node2, the witness". Returns their number. */
-static unsigned voters_here(const struct view *v, const struct journal_status *j, char *out, size_t size)
+static unsigned list_present_voters(const struct view *v, const struct journal_status *j, char *out,
+                                    size_t size)
 {
     unsigned n = 0;
     size_t at = 0;
@@ -118,12 +121,12 @@ bool view_half_goes_on(const struct view *v)
     return v->shell != NULL && shell_has_arbiter(v->shell) && journal_halves_count(v->journal);
 }
 
-static node_set far_from_witness(const struct view *v, const struct journal_status *j)
+static node_set nodes_without_witness(const struct view *v, const struct journal_status *j)
 {
     for (size_t i = 0; i < j->n_peers && v->quorate; i++) {
         if (is_witness(&j->peers[i]) && j->peers[i].member.votes > 0 && j->peers[i].present &&
-            (beating(v) & NODE_BIT(j->node)) != 0) { /* this node has begun writing to it */
-            return view_nodes_online(v->s) & v->world.present & ~beating(v);
+            (witness_writers(v) & NODE_BIT(j->node)) != 0) { /* this node has begun writing to it */
+            return view_nodes_online(v->s) & v->world.present & ~witness_writers(v);
         }
     }
     return 0;
@@ -136,19 +139,19 @@ node_set view_far_from_witness(const struct view *v)
 
     if (j != NULL && v->journal != NULL) {
         journal_status(v->journal, j);
-        far = far_from_witness(v, j);
+        far = nodes_without_witness(v, j);
     }
     free(j);
     return far;
 }
 
-static void put_next_loss(struct json_object *o, const struct view *v, const struct journal_status *j)
+static void put_failure_tolerance(struct json_object *o, const struct view *v, const struct journal_status *j)
 {
     unsigned spare = j->present_votes > j->quorum ? j->present_votes - j->quorum : 0, n;
-    node_set far = far_from_witness(v, j);
+    node_set far = nodes_without_witness(v, j);
     char names[600], text[1200] = "";
 
-    n = voters_here(v, j, names, sizeof names);
+    n = list_present_voters(v, j, names, sizeof names);
     if (v->quorate && n == 1) {
         (void)snprintf(text, sizeof text, "only %s has a vote: if that node fails, the cluster stops", names);
     } else if (v->quorate && spare == 0 && view_half_goes_on(v)) {
@@ -175,7 +178,7 @@ static void put_next_loss(struct json_object *o, const struct view *v, const str
 }
 
 /* Returns a volume that all online nodes have, to suggest as the witness's location, or NULL. */
-static const char *some_volume(const struct view *v)
+static const char *suggest_witness_volume(const struct view *v)
 {
     for (unsigned i = 0; i < v->s->volumes; i++) {
         if (!v->s->volume[i]->removing && (view_nodes_online(v->s) & ~v->s->volume[i]->online) == 0) {
@@ -188,12 +191,12 @@ static const char *some_volume(const struct view *v)
 unsigned view_witness_advice(const struct view *v, char *text, size_t size, char *hint, size_t hint_size)
 {
     struct journal_status *j = calloc(1, sizeof *j);
-    const char *volume = some_volume(v);
+    const char *volume = suggest_witness_volume(v);
     unsigned nodes = 0;
 
     if (j != NULL && v->journal != NULL) {
         journal_status(v->journal, j);
-        nodes = voters(j);
+        nodes = count_voting_nodes(j);
     }
     free(j);
     if ((v->shell != NULL && shell_has_arbiter(v->shell)) || v->s->witness.index != 0 ||
@@ -218,15 +221,15 @@ struct json_object *view_quorum(const struct view *v)
     if (j != NULL && v->journal != NULL) {
         journal_status(v->journal, j);
         for (size_t i = 0; i < j->n_peers; i++) {
-            append_json(list, vote(v, &j->peers[i]));
+            append_json(list, member_object(v, &j->peers[i]));
         }
         view_put_text(o, "role", journal_role_name(j->role));
     }
     view_put_time(o, "time", v->s->time_ms);
-    view_put(o, "witness", j != NULL ? witness(v, j) : NULL);
+    view_put(o, "witness", j != NULL ? witness_object(v, j) : NULL);
     view_put(o, "members", list);
     if (j != NULL) {
-        put_next_loss(o, v, j);
+        put_failure_tolerance(o, v, j);
     }
     (void)view_witness_advice(v, advice, sizeof advice, hint, sizeof hint);
     view_put_text(o, "advice", advice);

@@ -7,7 +7,7 @@
 
 #define MESSAGE_SIZE 1024
 
-static void collect(const struct state *s, struct buf *list)
+static void collect_secrets(const struct state *s, struct buf *list)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         for (unsigned k = 0; k < s->fence[i]->params; k++) {
@@ -29,7 +29,7 @@ static void collect(const struct state *s, struct buf *list)
     }
 }
 
-static const char *member(struct json_object *o, const char *key)
+static const char *member_text(struct json_object *o, const char *key)
 {
     const char *text = get_text(o, key);
 
@@ -45,7 +45,7 @@ static void mask_message(struct json_object *o, const char *key, const struct bu
 
     secret_mask_command(text, MESSAGE_SIZE);
     output = strcmp(key, "error") == 0 ? text : strstr(text, ": ");
-    if (output != NULL && member(o, "vm")[0] == '\0') {
+    if (output != NULL && member_text(o, "vm")[0] == '\0') {
         secret_scrub(list, output, MESSAGE_SIZE - (size_t)(output - text));
     }
 }
@@ -55,7 +55,7 @@ static void mask_lines(struct json_object *o, const char *key, const struct buf 
 {
     struct buf masked = BUF_INIT;
 
-    for (const char *line = member(o, key); *line != '\0';) {
+    for (const char *line = member_text(o, key); *line != '\0';) {
         size_t len = strcspn(line, "\n"), newline = line[len] == '\n';
         char text[MESSAGE_SIZE];
 
@@ -75,25 +75,25 @@ static bool mask_member(struct json_object *o, const char *key, const struct buf
 {
     char text[MESSAGE_SIZE];
 
-    if ((size_t)snprintf(text, sizeof text, "%s", member(o, key)) >= sizeof text) {
+    if ((size_t)snprintf(text, sizeof text, "%s", member_text(o, key)) >= sizeof text) {
         mask_lines(o, key, list);
         return true;
     }
     mask_message(o, key, list, text);
-    if (strcmp(text, member(o, key)) == 0) {
+    if (strcmp(text, member_text(o, key)) == 0) {
         return false;
     }
     put_text(o, key, text);
     return true;
 }
 
-static bool matches(struct json_object *o, const char *search)
+static bool event_matches_search(struct json_object *o, const char *search)
 {
     static const char *const keys[] = {"kind", "node", "vm", "text", "why"};
     bool found = false;
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        found = found || strcasestr(member(o, keys[i]), search) != NULL;
+        found = found || strcasestr(member_text(o, keys[i]), search) != NULL;
     }
     return found;
 }
@@ -113,9 +113,9 @@ static bool mask_messages(struct json_object *o, const struct buf *list)
 
 /* Returns true for parts of the response that describe VMs. They are skipped, because they are large and
  * VM agents get no secrets. */
-static bool is_of_vms(struct json_object *o, const char *key)
+static bool describes_vms(struct json_object *o, const char *key)
 {
-    return strcmp(key, "vms") == 0 || (strcmp(key, "blockers") == 0 && member(o, "vm")[0] != '\0');
+    return strcmp(key, "vms") == 0 || (strcmp(key, "blockers") == 0 && member_text(o, "vm")[0] != '\0');
 }
 
 /* Masks a JSON value recursively. Returns false if the value must be removed from its array. */
@@ -134,18 +134,18 @@ static bool mask_all(struct json_object *value, const struct buf *list, const ch
     }
     JSON_EACH(value, it)
     {
-        if (!is_of_vms(value, json_object_iter_peek_name(&it))) {
+        if (!describes_vms(value, json_object_iter_peek_name(&it))) {
             (void)mask_all(json_object_iter_peek_value(&it), list, search);
         }
     }
-    return !mask_messages(value, list) || search == NULL || matches(value, search);
+    return !mask_messages(value, list) || search == NULL || event_matches_search(value, search);
 }
 
 void view_mask_secrets(const struct view *v, struct json_object *answer, const char *search)
 {
     struct buf list = BUF_INIT;
 
-    collect(v->s, &list);
+    collect_secrets(v->s, &list);
     (void)mask_all(answer, &list, search);
     buf_fini(&list);
 }

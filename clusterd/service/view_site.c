@@ -7,7 +7,7 @@
 #include "core/site/site.h"
 
 /* Adds the number of VMs replicated to the site, and the oldest time of their last successful boot tests. */
-static void put_sent(const struct view *v, const struct site *site, struct json_object *o)
+static void put_sent_replicas(const struct view *v, const struct site *site, struct json_object *o)
 {
     int64_t proven_ms = INT64_MAX;
     unsigned n = 0;
@@ -37,7 +37,7 @@ struct json_object *view_site(const struct view *v, const struct site *site)
     view_put_int(o, "share", site->share);
     view_put_bool(o, "paired", site->peer[0] != '\0' && site->secret[0] == '\0');
     view_put_fields(v, o, &site_type, site);
-    put_sent(v, site, o);
+    put_sent_replicas(v, site, o);
     view_put_int(o, "received", site->received);
     view_put_time(o, "received_proven", site->proven_ms);
     return o;
@@ -53,7 +53,7 @@ struct json_object *view_sites(const struct view *v)
     return list;
 }
 
-static const char *state_of(const struct vm_replica *r)
+static const char *replica_state_key(const struct vm_replica *r)
 {
     return r->taken_over  ? "taken-over"
            : r->wish != 0 ? "leaving"
@@ -73,19 +73,19 @@ struct json_object *view_replica(const struct view *v, const struct vm *vm)
     view_put_text(o, "vm", vm->name);
     view_put_text(o, "uuid", vm->uuid);
     view_put_text(o, "site", r->site);
-    view_put_text(o, "state", state_of(r));
+    view_put_text(o, "state", replica_state_key(r));
     view_put_text(o, "text", r->taken_over ? NULL : r->text); /* no cycles run after a failover */
     view_put_time(o, "since", r->since_ms);
     view_put_fields(v, o, &replica_type, r);
     view_put_text(o, "disks", r->disks);
     view_put_bool(o, "asked", r->asked != 0);
     view_put_bool(o, "planned", r->taken_over && r->wish != 0);
-    view_put_text(o, "folder", vm_scratch_path(v->s, vm, vm_replicator(v->s, vm)));
+    view_put_text(o, "folder", vm_scratch_path(v->s, vm, vm_replicating_node(v->s, vm)));
     return o;
 }
 
 /* Reports a VM that runs here although it has failed over to the other site (H2). */
-static void twins_problem(const struct vm *vm, struct json_object *list)
+static void both_sites_problem(const struct vm *vm, struct json_object *list)
 {
     char hint[4 * NAME_SIZE + 160];
 
@@ -139,8 +139,8 @@ void view_replica_problems(const struct view *v, struct json_object *list)
             continue;
         }
         if (r->taken_over && vm->claims != 0) {
-            twins_problem(vm, list);
-        } else if (vm_goes_to_site(vm) && r->health == REPLICA_FAILED) {
+            both_sites_problem(vm, list);
+        } else if (vm_is_failing_over(vm) && r->health == REPLICA_FAILED) {
             (void)snprintf(hint, sizeof hint, "clusterctl explain vm %s", vm->name);
             view_put_problem(list, PROBLEM_SITE_FAILOVER_STUCK, vm->name, hint,
                              "the failover of VM '%s' to site '%s' has not completed: %s (H1)", vm->name,

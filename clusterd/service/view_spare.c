@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* Formats the first VMs that would have no node, such as "web1, web2, …". */
-static const char *names_of(const struct spare *sp, char *out, size_t size)
+static const char *unplaced_vm_names(const struct spare *sp, char *out, size_t size)
 {
     size_t len = 0;
 
@@ -21,7 +21,7 @@ static const char *names_of(const struct spare *sp, char *out, size_t size)
 }
 
 /* Describes which VMs could not restart after one more node loss. The text is empty if none are known. */
-static void say_without(const struct view *v, const struct spare *sp, char *out, size_t size)
+static void describe_unplaced_vms(const struct view *v, const struct spare *sp, char *out, size_t size)
 {
     char vms[SPARE_NAMED * (NAME_SIZE + 2) + 8], nodes[400];
 
@@ -29,7 +29,7 @@ static void say_without(const struct view *v, const struct spare *sp, char *out,
     if (sp->without > 0) {
         (void)snprintf(out, size, "losing %s would leave %u VM%s with no node to run on: %s",
                        view_names_text(v, sp->lost, nodes, sizeof nodes), sp->without,
-                       sp->without == 1 ? "" : "s", names_of(sp, vms, sizeof vms));
+                       sp->without == 1 ? "" : "s", unplaced_vm_names(sp, vms, sizeof vms));
     }
 }
 
@@ -39,7 +39,7 @@ bool view_spare(const struct view *v, struct spare *sp)
 }
 
 /* Returns how many nodes can fail without loss of quorum, or UINT_MAX if the view has no journal. */
-static unsigned losses_borne(const struct view *v, const struct journal_status *j)
+static unsigned tolerated_node_losses(const struct view *v, const struct journal_status *j)
 {
     unsigned spare;
 
@@ -53,12 +53,12 @@ static unsigned losses_borne(const struct view *v, const struct journal_status *
 void view_put_spare(const struct view *v, const struct journal_status *j, struct json_object *o)
 {
     char text[1024], without[900];
-    unsigned borne = losses_borne(v, j);
+    unsigned borne = tolerated_node_losses(v, j);
     struct spare sp;
     bool known = view_spare(v, &sp);
 
     if (known) {
-        say_without(v, &sp, without, sizeof without);
+        describe_unplaced_vms(v, &sp, without, sizeof without);
         if (sp.nodes == 0) {
             (void)snprintf(text, sizeof text, "not enough to fail over the VMs of a lost node%s%s",
                            without[0] ? ": " : "", without);
@@ -85,7 +85,7 @@ void view_spare_problem(const struct view *v, struct json_object *list)
     if (v->s->opt.spare_nodes == 0 || !view_spare(v, &sp) || sp.nodes >= v->s->opt.spare_nodes) {
         return;
     }
-    say_without(v, &sp, without, sizeof without);
+    describe_unplaced_vms(v, &sp, without, sizeof without);
     view_put_problem(
         list, PROBLEM_LOW_FAILOVER_CAPACITY, v->cluster,
         "bring a node back, add a node, or stop VMs; to exclude a VM from failover: clusterctl "

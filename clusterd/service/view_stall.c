@@ -17,12 +17,12 @@
 #define SILENT_MIB_S  50     /* assumed rate of saved state I/O, which reports no progress */
 #define STALLS_MAX    20     /* further stalls are only counted */
 
-static int64_t later(int64_t a, int64_t b)
+static int64_t later_time(int64_t a, int64_t b)
 {
     return a > b ? a : b;
 }
 
-static const struct job *job_of(const struct state *s, const struct op *op)
+static const struct job *job_of_operation(const struct state *s, const struct op *op)
 {
     for (unsigned i = 0; i < s->jobs; i++) {
         if (s->job[i].op == op->id) {
@@ -32,7 +32,7 @@ static const struct job *job_of(const struct state *s, const struct op *op)
     return NULL;
 }
 
-static const char *node_of(const struct state *s, const struct job *j)
+static const char *job_node_name(const struct state *s, const struct job *j)
 {
     const struct node *n = state_node(s, j->node);
 
@@ -50,7 +50,7 @@ static void find_deadline(void *ctx, const struct deadline *d)
 
 /* Formats the job's deadline on the coordinator: "by 12:00:00", or "within 40 s" if the job's start time
  * is not recorded. */
-static void latest_end(const struct state *s, const struct op *op, const struct job *j, char out[48])
+static void format_job_deadline(const struct state *s, const struct op *op, const struct job *j, char out[48])
 {
     struct deadline d = {.kind = DL_JOB, .id = j->id, .ms = j->timeout_ms};
     char at[32];
@@ -64,7 +64,7 @@ static void latest_end(const struct state *s, const struct op *op, const struct 
 }
 
 /* Returns why `ops cancel` does not interrupt the job, or NULL if it does. */
-static const char *why_awaited(const struct view *v, const struct op *op, const struct job *j)
+static const char *why_not_interruptible(const struct view *v, const struct op *op, const struct job *j)
 {
     static const char *const why[] = {
         [CANCEL_INTERRUPTS] = NULL,
@@ -81,14 +81,14 @@ static const char *why_awaited(const struct view *v, const struct op *op, const 
 
 /* ---- cancelled operations ---- */
 
-static unsigned open_parts(const struct state *s, const struct op *op, int64_t *last_end_ms)
+static unsigned count_open_children(const struct state *s, const struct op *op, int64_t *last_end_ms)
 {
     unsigned n = 0;
 
     for (unsigned i = 0; i < s->ops && op_row(op->kind)->subject != OF_VM; i++) {
         if (s->op[i].parent == op->id) {
             n += s->op[i].state < OPS_DONE;
-            *last_end_ms = later(*last_end_ms, s->op[i].ended_ms);
+            *last_end_ms = later_time(*last_end_ms, s->op[i].ended_ms);
         }
     }
     return n;
@@ -96,21 +96,21 @@ static unsigned open_parts(const struct state *s, const struct op *op, int64_t *
 
 void view_put_cancelling(const struct view *v, const struct op *op, struct json_object *o)
 {
-    const struct job *j = op->cancel ? job_of(v->s, op) : NULL;
-    const char *why = j != NULL ? why_awaited(v, op, j) : NULL;
+    const struct job *j = op->cancel ? job_of_operation(v->s, op) : NULL;
+    const char *why = j != NULL ? why_not_interruptible(v, op, j) : NULL;
     int64_t unused = 0;
-    unsigned parts = op->cancel ? open_parts(v->s, op, &unused) : 0;
+    unsigned parts = op->cancel ? count_open_children(v->s, op, &unused) : 0;
     char text[TEXT_SIZE], end[48];
 
     if (why != NULL) {
-        latest_end(v->s, op, j, end);
+        format_job_deadline(v->s, op, j, end);
         (void)snprintf(
             text, sizeof text,
             "step '%s' on node '%s' cannot be interrupted, because %s; it will finish or time out %s",
-            job_row(j->kind)->word, node_of(v->s, j), why, end);
+            job_row(j->kind)->word, job_node_name(v->s, j), why, end);
     } else if (j != NULL) {
         (void)snprintf(text, sizeof text, "step '%s' on node '%s' is being interrupted%s",
-                       job_row(j->kind)->word, node_of(v->s, j),
+                       job_row(j->kind)->word, job_node_name(v->s, j),
                        j->kind == JOB_STOP ? "; the guest may still shut down" : "");
     } else if (parts != 0) {
         (void)snprintf(text, sizeof text,
@@ -138,7 +138,7 @@ static struct scan scan_begin(const struct state *s)
     (void)clock_gettime(CLOCK_REALTIME, &now);
     scan.now_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
     for (unsigned i = 0; i < s->ops; i++) {
-        scan.turn_ms = later(scan.turn_ms, s->op[i].ended_ms);
+        scan.turn_ms = later_time(scan.turn_ms, s->op[i].ended_ms);
     }
     for (unsigned i = 0; i < s->jobs; i++) {
         if (job_row(s->job[i].kind)->subject == OF_VM) {
@@ -149,12 +149,12 @@ static struct scan scan_begin(const struct state *s)
 }
 
 /* Returns how long a job may report no progress before it counts as stalled. */
-static int64_t patience_ms(const struct state *s, const struct job *j)
+static int64_t stall_threshold_ms(const struct state *s, const struct job *j)
 {
     const struct vm *vm = state_vm(s, j->subject);
 
     if (j->kind == JOB_STOP && (j->flags & EVF_FORCE) == 0) {
-        return later(JOB_STALL_MS, j->timeout_ms); /* the guest has this time to shut down */
+        return later_time(JOB_STALL_MS, j->timeout_ms); /* the guest has this time to shut down */
     }
     if (vm != NULL && (j->kind == JOB_SAVE || j->kind == JOB_RESTORE)) {
         return JOB_STALL_MS + (int64_t)(vm->memory_mib * 1000 / SILENT_MIB_S);
@@ -165,7 +165,7 @@ static int64_t patience_ms(const struct state *s, const struct job *j)
 /* Returns the time of the operation's last progress if it is stalled, otherwise 0. */
 static int64_t stalled_since(const struct view *v, const struct scan *scan, const struct op *op)
 {
-    int64_t since = later(op->started_ms, op->job_ms), patience = WAIT_STALL_MS;
+    int64_t since = later_time(op->started_ms, op->job_ms), patience = WAIT_STALL_MS;
     const struct job *j;
 
     if (op->state >= OPS_DONE || since == 0 || scan->now_ms - since < JOB_STALL_MS) {
@@ -175,17 +175,17 @@ static int64_t stalled_since(const struct view *v, const struct scan *scan, cons
     if (op->kind == OP_DRAIN || op->kind == OP_FENCE || op->kind == OP_NODE_ADD || op->kind == OP_ROLLING) {
         return 0;
     }
-    if (open_parts(v->s, op, &since) != 0) {
+    if (count_open_children(v->s, op, &since) != 0) {
         return 0;
     }
-    j = op->state == OPS_RUNNING ? job_of(v->s, op) : NULL;
+    j = op->state == OPS_RUNNING ? job_of_operation(v->s, op) : NULL;
     if (j != NULL && op_row(op->kind)->subject == OF_VM) {
-        patience = patience_ms(v->s, j);
+        patience = stall_threshold_ms(v->s, j);
     }
     if (op->state == OPS_QUEUED) {
-        since = later(since, scan->turn_ms);
+        since = later_time(since, scan->turn_ms);
     } else if (v->shell != NULL) {
-        since = later(since, shell_progress_time(v->shell, op->id));
+        since = later_time(since, shell_progress_time(v->shell, op->id));
     }
     return scan->now_ms - since > patience ? since : 0;
 }
@@ -211,11 +211,11 @@ static void describe_stall(const struct view *v, const struct op *op, const stru
     out[0] = '\0';
     if (j != NULL && job_row(j->kind)->time == TIME_COPY) { /* its deadline is days away */
         (void)snprintf(out, TEXT_SIZE, ": step '%s' on node '%s' is not copying any data",
-                       job_row(j->kind)->word, node_of(v->s, j));
+                       job_row(j->kind)->word, job_node_name(v->s, j));
     } else if (j != NULL) {
-        latest_end(v->s, op, j, end);
+        format_job_deadline(v->s, op, j, end);
         (void)snprintf(out, TEXT_SIZE, ": step '%s' on node '%s' has not finished; it will time out %s",
-                       job_row(j->kind)->word, node_of(v->s, j), end);
+                       job_row(j->kind)->word, job_node_name(v->s, j), end);
     } else if (vm != NULL) {
         struct waits *waits = core_waits_new(v->s, &v->world);
         const char *why = core_waits_of(waits, vm);
@@ -228,7 +228,7 @@ static void describe_stall(const struct view *v, const struct op *op, const stru
 static void stall_problem(const struct view *v, const struct op *op, int64_t since_ms,
                           struct json_object *list)
 {
-    const struct job *j = job_of(v->s, op);
+    const struct job *j = job_of_operation(v->s, op);
     const struct node *n = state_node(v->s, op->node);
     const char *about = op->subject[0] != '\0' ? op->subject : n != NULL ? n->name : v->cluster;
     char since[32] = "?", detail[TEXT_SIZE], check[NAME_SIZE + 64] = "", cancel[80] = "", hint[TEXT_SIZE];
@@ -236,11 +236,12 @@ static void stall_problem(const struct view *v, const struct op *op, int64_t sin
     (void)view_local_time(since_ms, since);
     describe_stall(v, op, j, detail);
     if (j != NULL) {
-        (void)snprintf(check, sizeof check, "check libvirtd and the storage on node '%s'", node_of(v->s, j));
+        (void)snprintf(check, sizeof check, "check libvirtd and the storage on node '%s'",
+                       job_node_name(v->s, j));
     } else {
         (void)snprintf(check, sizeof check, "check the operation's last steps: clusterctl events");
     }
-    if (!op->cancel && op->kind != OP_NODE_REMOVE && (j == NULL || why_awaited(v, op, j) == NULL)) {
+    if (!op->cancel && op->kind != OP_NODE_REMOVE && (j == NULL || why_not_interruptible(v, op, j) == NULL)) {
         (void)snprintf(cancel, sizeof cancel, "; to cancel the operation: clusterctl ops cancel %" PRIu64,
                        op->id);
     }

@@ -6,7 +6,7 @@
 
 /* Lists the waiting VMs, with the reasons. A VM in its retry delay is omitted, because its operation shows
  * the error. */
-static struct json_object *blocked(const struct view *v, struct vm *const *group, unsigned n)
+static struct json_object *list_waiting_vms(const struct view *v, struct vm *const *group, unsigned n)
 {
     struct waits *waits = core_waits_new(v->s, &v->world);
     struct json_object *list = json_object_new_array();
@@ -27,7 +27,7 @@ static struct json_object *blocked(const struct view *v, struct vm *const *group
 }
 
 /* Explains why several VMs move, because the operator named only one. */
-static struct json_object *announcement(const struct state *s, struct vm *const *group, unsigned n)
+static struct json_object *explain_group_move(const struct state *s, struct vm *const *group, unsigned n)
 {
     struct json_object *list = json_object_new_array();
     const struct volume *volume = NULL;
@@ -56,7 +56,7 @@ void view_together(const struct view *v, const struct op *op, struct json_object
     view_put_text(o, "vm", op->subject);
     view_put(o, "vms", names);
     if ((op->flags & EVF_VOLUME) != 0) {
-        view_put(o, "steps", announcement(v->s, group, n));
+        view_put(o, "steps", explain_group_move(v->s, group, n));
     }
     if (!full) {
         return;
@@ -68,5 +68,5 @@ void view_together(const struct view *v, const struct op *op, struct json_object
         }
     }
     view_put(o, "operations", parts);
-    view_put(o, "blocked", blocked(v, group, op->state < OPS_DONE ? n : 0));
+    view_put(o, "blocked", list_waiting_vms(v, group, op->state < OPS_DONE ? n : 0));
 }

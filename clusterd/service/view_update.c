@@ -24,7 +24,7 @@ static node_set held_nodes(const struct state *s)
 
 /* Formats the hint: the command that continues with the remaining hosts, and the command that abandons the
  * update. */
-static void say_remedy(const struct view *v, char out[HINT_SIZE])
+static void format_update_remedy(const struct view *v, char out[HINT_SIZE])
 {
     static const char *const reboot[] = {"", " --reboot always", " --reboot never"};
     const struct rolling *u = &v->s->rolling;
@@ -56,7 +56,7 @@ void view_update_problem(const struct view *v, struct json_object *list)
         (held == 0 && time(NULL) - u->failed_ms / 1000 > SHOWN_S)) {
         return;
     }
-    say_remedy(v, hint);
+    format_update_remedy(v, hint);
     view_put_problem(
         list, PROBLEM_UPDATE_FAILED, v->cluster, hint,
         "the rolling update has stopped: %s. Updated: %.200s. In maintenance: %.200s. Not updated: %.200s",
@@ -66,7 +66,7 @@ void view_update_problem(const struct view *v, struct json_object *list)
 }
 
 /* Lists the VM operations of the update's drains. */
-static struct json_object *parts(const struct view *v, const struct op *op)
+static struct json_object *update_vm_operations(const struct view *v, const struct op *op)
 {
     struct json_object *list = json_object_new_array();
 
@@ -80,7 +80,7 @@ static struct json_object *parts(const struct view *v, const struct op *op)
     return list;
 }
 
-static struct json_object *results(const struct view *v)
+static struct json_object *update_results(const struct view *v)
 {
     const struct rolling *u = &v->s->rolling;
     struct json_object *o = json_object_new_object();
@@ -108,7 +108,7 @@ void view_update(const struct view *v, const struct op *op, struct json_object *
     if (op->id != u->op) { /* the state describes only the last update */
         return;
     }
-    view_put(o, "update", results(v));
+    view_put(o, "update", update_results(v));
     if (op->state == OPS_RUNNING) {
         (void)snprintf(text, sizeof text, "%s%s", u->paused ? "paused after " : "",
                        rolling_table[u->step].activity);
@@ -116,11 +116,11 @@ void view_update(const struct view *v, const struct op *op, struct json_object *
         rolling_waits(v->s, &v->world, text);
         view_put_text(o, "waits", text);
     } else if (op->state > OPS_DONE && (op->state == OPS_FAILED || held_nodes(v->s) != 0)) {
-        say_remedy(v, text);
+        format_update_remedy(v, text);
         view_put_text(o, "remedy", text);
     }
     if (full) {
-        view_put(o, "operations", parts(v, op));
+        view_put(o, "operations", update_vm_operations(v, op));
         view_put(o, "blocked", json_object_new_array());
     }
 }

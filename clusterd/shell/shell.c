@@ -88,7 +88,7 @@ static void on_applied(void *ctx, const struct event *e, const struct applied *a
     struct shell *sh = ctx;
 
     counts_consider(&sh->counts);
-    replica_count_additions(&sh->replica, e);
+    local_state_count_vm_adds(&sh->replica, e);
     presence_applied(&sh->presence, e, a);
     inventory_applied(&sh->inventory, e, a);
     volume_checks_applied(&sh->volume_checks, e, a);
@@ -103,57 +103,58 @@ static void on_applied(void *ctx, const struct event *e, const struct applied *a
     }
 }
 
-static void on_renewed(void *ctx)
+static void on_state_replaced(void *ctx)
 {
     struct shell *sh = ctx;
 
     sh->replica.renewals++;
-    counts_anew(&sh->counts);
-    digest_forget(&sh->digest);
-    decider_anew(&sh->decider);
+    counts_on_state_replaced(&sh->counts);
+    digest_on_state_replaced(&sh->digest);
+    decider_wake(&sh->decider);
     sh->members.seen = 0;
     proposals_caught_up(&sh->proposals);
 }
 
-static void on_changed(void *ctx, bool new_term)
+static void on_leadership_changed(void *ctx, bool new_term)
 {
     struct shell *sh = ctx;
 
     counts_consider(&sh->counts);
     if (new_term) {
-        intake_begin(&sh->intake);
+        intake_begin_term(&sh->intake);
         sh->decider.decided = 0;
         sh->inventory.pause_ms = 0; /* each term needs a new inventory (C3) */
     }
-    decider_anew(&sh->decider);
+    decider_wake(&sh->decider);
 }
 
 /* ---- setup and teardown ---- */
 
 /* Connects the lowest layer: the modules for membership and the journal. */
-static void join_journal(struct shell *sh)
+static void init_journal_modules(struct shell *sh)
 {
     outbox_init(&sh->outbox, &sh->base);
-    sh->replica = (struct replica){.base = &sh->base, .listener = {sh, on_applied, on_renewed, on_changed}};
+    sh->replica = (struct local_state){
+        .base = &sh->base, .listener = {sh, on_applied, on_state_replaced, on_leadership_changed}};
     sh->progress = (struct progress){.base = &sh->base, .outbox = &sh->outbox};
     sh->presence = (struct presence){
-        .base = &sh->base, .replica = &sh->replica, .outbox = &sh->outbox, .alone_ms = sh->base.now};
+        .base = &sh->base, .local = &sh->replica, .outbox = &sh->outbox, .alone_ms = sh->base.now};
     sh->pulse = (struct pulse){
-        .base = &sh->base, .replica = &sh->replica, .outbox = &sh->outbox, .since_ms = sh->base.now};
+        .base = &sh->base, .local = &sh->replica, .outbox = &sh->outbox, .since_ms = sh->base.now};
     sh->lease = (struct lease){.base = &sh->base,
-                               .replica = &sh->replica,
+                               .local = &sh->replica,
                                .pulse = &sh->pulse,
                                .presence = &sh->presence,
                                .open_ms = sh->base.now,
                                .looked_ms = sh->base.now};
-    sh->doubt = (struct doubt){.base = &sh->base, .replica = &sh->replica, .presence = &sh->presence};
-    sh->counts = (struct counts){.replica = &sh->replica};
+    sh->doubt = (struct fence_prestart){.base = &sh->base, .local = &sh->replica, .presence = &sh->presence};
+    sh->counts = (struct counts){.local = &sh->replica};
     trail_init(&sh->trail, &sh->base, &sh->replica);
     sh->persist =
-        (struct persist){.base = &sh->base, .replica = &sh->replica, .lease = &sh->lease, .reload_ms = NEVER};
-    sh->witness = (struct witness_link){.base = &sh->base, .replica = &sh->replica, .persist = &sh->persist};
+        (struct persist){.base = &sh->base, .local = &sh->replica, .lease = &sh->lease, .reload_ms = NEVER};
+    sh->witness = (struct witness_link){.base = &sh->base, .local = &sh->replica, .persist = &sh->persist};
     sh->driver = (struct driver){.base = &sh->base,
-                                 .replica = &sh->replica,
+                                 .local = &sh->replica,
                                  .outbox = &sh->outbox,
                                  .trail = &sh->trail,
                                  .persist = &sh->persist,
@@ -162,46 +163,46 @@ static void join_journal(struct shell *sh)
 }
 
 /* Connects the middle layer: the modules that observe this host and propose events. */
-static void join_facts(struct shell *sh)
+static void init_reporting_modules(struct shell *sh)
 {
     sh->digest = (struct digest){.base = &sh->base,
-                                 .replica = &sh->replica,
+                                 .local = &sh->replica,
                                  .presence = &sh->presence,
                                  .outbox = &sh->outbox,
                                  .driver = &sh->driver};
-    sh->intake = (struct intake){.base = &sh->base, .replica = &sh->replica, .driver = &sh->driver};
+    sh->intake = (struct intake){.base = &sh->base, .local = &sh->replica, .driver = &sh->driver};
     proposals_init(&sh->proposals, &sh->base, &sh->replica, &sh->outbox, &sh->intake);
     sh->status = (struct status){.base = &sh->base,
-                                 .replica = &sh->replica,
+                                 .local = &sh->replica,
                                  .presence = &sh->presence,
                                  .lease = &sh->lease,
                                  .persist = &sh->persist};
-    sh->runs = (struct runs){.base = &sh->base, .replica = &sh->replica};
+    sh->runs = (struct runs){.base = &sh->base, .local = &sh->replica};
     sh->remote = (struct remote){
         .base = &sh->base, .presence = &sh->presence, .outbox = &sh->outbox, .runs = &sh->runs};
     sh->follow = (struct follow){
-        .base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
+        .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
     sh->images = (struct image_watch){.base = &sh->base,
-                                      .replica = &sh->replica,
+                                      .local = &sh->replica,
                                       .proposals = &sh->proposals,
                                       .runs = &sh->runs,
                                       .follow = &sh->follow};
-    sh->firmware = (struct firmware){.base = &sh->base, .replica = &sh->replica, .runs = &sh->runs};
-    sh->writes = (struct writes){.base = &sh->base, .replica = &sh->replica, .runs = &sh->runs};
+    sh->firmware = (struct firmware){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
+    sh->writes = (struct writes){.base = &sh->base, .local = &sh->replica, .runs = &sh->runs};
     sh->volume_checks = (struct volume_checks){
-        .base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
+        .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
     sh->volumes = (struct volumes){.base = &sh->base,
                                    .checks = &sh->volume_checks,
-                                   .replica = &sh->replica,
+                                   .local = &sh->replica,
                                    .witness = &sh->witness,
                                    .outbox = &sh->outbox,
                                    .proposals = &sh->proposals,
                                    .runs = &sh->runs};
     sh->places = (struct places){
-        .base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
-    sh->networks = (struct networks){.base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals};
+        .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
+    sh->networks = (struct networks){.base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals};
     sh->inventory = (struct inventory){.base = &sh->base,
-                                       .replica = &sh->replica,
+                                       .local = &sh->replica,
                                        .lease = &sh->lease,
                                        .proposals = &sh->proposals,
                                        .runs = &sh->runs,
@@ -209,25 +210,25 @@ static void join_facts(struct shell *sh)
                                        .firmware = &sh->firmware,
                                        .writes = &sh->writes};
     sh->app_checks = (struct app_checks){.base = &sh->base,
-                                         .replica = &sh->replica,
+                                         .local = &sh->replica,
                                          .proposals = &sh->proposals,
                                          .runs = &sh->runs,
                                          .volumes = &sh->volumes};
-    sh->uplinks = (struct uplinks){.base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals};
+    sh->uplinks = (struct uplinks){.base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals};
     sh->guests = (struct guests){
-        .base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
+        .base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals, .runs = &sh->runs};
     sh->load = (struct load_watch){.base = &sh->base,
-                                   .replica = &sh->replica,
+                                   .local = &sh->replica,
                                    .outbox = &sh->outbox,
                                    .runs = &sh->runs,
                                    .read_ms = sh->base.now};
     sh->certificates = (struct certificates){.base = &sh->base,
-                                             .replica = &sh->replica,
+                                             .local = &sh->replica,
                                              .proposals = &sh->proposals,
                                              .runs = &sh->runs,
                                              .look_ms = sh->base.now + CERTIFICATES_FIRST_MS};
     sh->processors = (struct processors){.base = &sh->base,
-                                         .replica = &sh->replica,
+                                         .local = &sh->replica,
                                          .proposals = &sh->proposals,
                                          .runs = &sh->runs,
                                          .whole_ms = sh->base.now + PROCESSORS_FIRST_MS,
@@ -235,11 +236,11 @@ static void join_facts(struct shell *sh)
 }
 
 /* Connects the top layer: the modules that decide and act. */
-static void join_work(struct shell *sh)
+static void init_acting_modules(struct shell *sh)
 {
     sh->jobs = (struct jobs){.base = &sh->base,
                              .progress = &sh->progress,
-                             .replica = &sh->replica,
+                             .local = &sh->replica,
                              .presence = &sh->presence,
                              .lease = &sh->lease,
                              .digest = &sh->digest,
@@ -249,36 +250,36 @@ static void join_work(struct shell *sh)
                              .places = &sh->places,
                              .inventory = &sh->inventory};
     sh->libvirt_watch = (struct libvirt_watch){.base = &sh->base,
-                                               .replica = &sh->replica,
+                                               .local = &sh->replica,
                                                .proposals = &sh->proposals,
                                                .runs = &sh->runs,
                                                .inventory = &sh->inventory};
     sh->fence_probe = (struct fence_probe){.jobs = &sh->jobs};
     sh->self_stop = (struct self_stop){.base = &sh->base,
-                                       .replica = &sh->replica,
+                                       .local = &sh->replica,
                                        .lease = &sh->lease,
                                        .status = &sh->status,
                                        .runs = &sh->runs,
                                        .inventory = &sh->inventory};
     sh->watchdog = (struct watchdog){.base = &sh->base,
-                                     .replica = &sh->replica,
+                                     .local = &sh->replica,
                                      .pulse = &sh->pulse,
                                      .lease = &sh->lease,
                                      .proposals = &sh->proposals,
                                      .self_stop = &sh->self_stop};
     sh->decider = (struct decider){.base = &sh->base,
-                                   .replica = &sh->replica,
+                                   .local = &sh->replica,
                                    .presence = &sh->presence,
                                    .driver = &sh->driver,
                                    .digest = &sh->digest};
     sh->deadlines = (struct deadlines){.base = &sh->base,
-                                       .replica = &sh->replica,
+                                       .local = &sh->replica,
                                        .presence = &sh->presence,
                                        .lease = &sh->lease,
                                        .driver = &sh->driver,
                                        .digest = &sh->digest};
     sh->members = (struct members){.base = &sh->base,
-                                   .replica = &sh->replica,
+                                   .local = &sh->replica,
                                    .presence = &sh->presence,
                                    .persist = &sh->persist,
                                    .driver = &sh->driver,
@@ -287,7 +288,7 @@ static void join_work(struct shell *sh)
                                    .proposals = &sh->proposals,
                                    .status = &sh->status};
     sh->arbiter = (struct arbiter){.base = &sh->base,
-                                   .replica = &sh->replica,
+                                   .local = &sh->replica,
                                    .presence = &sh->presence,
                                    .persist = &sh->persist,
                                    .digest = &sh->digest,
@@ -295,9 +296,9 @@ static void join_work(struct shell *sh)
                                    .jobs = &sh->jobs,
                                    .status = &sh->status,
                                    .members = &sh->members};
-    sh->address = (struct address){.base = &sh->base, .replica = &sh->replica, .proposals = &sh->proposals};
+    sh->address = (struct address){.base = &sh->base, .local = &sh->replica, .proposals = &sh->proposals};
     sh->departure = (struct departure){.base = &sh->base,
-                                       .replica = &sh->replica,
+                                       .local = &sh->replica,
                                        .presence = &sh->presence,
                                        .lease = &sh->lease,
                                        .driver = &sh->driver,
@@ -328,9 +329,9 @@ struct shell *shell_new(const struct shell_config *c, const struct ports *p, str
     sh->base.cfg.feature_level = c->feature_level ? c->feature_level : FEATURE_LEVEL;
     sh->base.p = *p;
     sh->base.now = sh->base.awake_ms = p->clock.now_ms(p->clock.ctx);
-    join_journal(sh);
-    join_facts(sh);
-    join_work(sh);
+    init_journal_modules(sh);
+    init_reporting_modules(sh);
+    init_acting_modules(sh);
     sh->presence.world.loads = &sh->load.table;
     sh->presence.world.self = c->self;
     sh->presence.world.level = sh->base.cfg.feature_level;
@@ -366,7 +367,7 @@ void shell_free(struct shell *sh)
         witness_fini(&sh->witness);
         persist_fini(&sh->persist);
         presence_fini(&sh->presence);
-        replica_fini(&sh->replica);
+        local_state_fini(&sh->replica);
         outbox_fini(&sh->outbox);
         free(sh);
     }
@@ -381,7 +382,7 @@ bool shell_enter(struct shell *sh)
         return false;
     }
     sh->busy = true;
-    base_clock(&sh->base);
+    base_update_time(&sh->base);
     return true;
 }
 
@@ -389,23 +390,23 @@ void shell_settle(struct shell *sh)
 {
     bool more = true;
 
-    load_clock(&sh->load);
+    load_update_time(&sh->load);
     for (unsigned turn = 0; turn < TURNS_MAX && more && !sh->base.failed; turn++) {
         persist_reload(&sh->persist);
         witness_consider(&sh->witness);
         driver_tick(&sh->driver);
         driver_drain(&sh->driver);
         if (presence_consider(&sh->presence, sh->inventory.failed, sh->persist.error[0] != '\0')) {
-            decider_anew(&sh->decider);
+            decider_wake(&sh->decider);
         }
-        doubt_consider(&sh->doubt);
+        fence_prestart_consider(&sh->doubt);
         digest_consider(&sh->digest);
         pulse_consider(&sh->pulse);
         watchdog_consider(&sh->watchdog);       /* arm the watchdog before any VM is started (C2) */
         fence_probe_consider(&sh->fence_probe); /* cancels its queries before a fence job starts */
         jobs_start(&sh->jobs);
         jobs_cancel(&sh->jobs);
-        jobs_share_networks(&sh->jobs);
+        jobs_update_bandwidth(&sh->jobs);
         probes_consider(sh, BEFORE_INVENTORY);
         inventory_consider(&sh->inventory);
         probes_consider(sh, AFTER_INVENTORY);
@@ -414,7 +415,7 @@ void shell_settle(struct shell *sh)
         remote_consider(&sh->remote);
         self_stop_consider(&sh->self_stop);
         departure_consider(&sh->departure);
-        status_log_waits(&sh->status);
+        status_log_no_quorum(&sh->status);
         members_consider(&sh->members);
         arbiter_consider(&sh->arbiter);
         address_consider(&sh->address);
@@ -454,7 +455,7 @@ uint64_t shell_next_ms(const struct shell *sh)
         arbiter_next_ms(&sh->arbiter),
         address_next_ms(&sh->address),
         presence_next_ms(&sh->presence),
-        doubt_next_ms(&sh->doubt),
+        fence_prestart_next_ms(&sh->doubt),
         departure_next_ms(&sh->departure),
     };
     uint64_t next = NEVER;

@@ -30,17 +30,17 @@ void shell_view(struct shell *sh, node_set present, node_set ring, bool quorate,
     ev.view.quorate = quorate;
     ev.view.counter = view;
     if (ring != sh->presence.ring) {
-        outbox_forget(&sh->outbox);
+        outbox_reset_tracking(&sh->outbox);
     }
-    presence_view(&sh->presence, present, ring, quorate);
+    presence_on_membership(&sh->presence, present, ring, quorate);
     sh->members.seen = 0;
-    decider_anew(&sh->decider);
+    decider_wake(&sh->decider);
     driver_feed(&sh->driver, &ev, NULL);
     shell_settle(sh);
 }
 
 /* Dispatches a shell message by type. Returns false if it is malformed. */
-static bool take_message(struct shell *sh, uint32_t from, uint8_t type, struct rd *r)
+static bool dispatch_shell_message(struct shell *sh, uint32_t from, uint8_t type, struct rd *r)
 {
     const uint8_t *event;
     uint64_t op, remaining, total;
@@ -53,7 +53,7 @@ static bool take_message(struct shell *sh, uint32_t from, uint8_t type, struct r
         n = rd_u32(r); /* the coordinator that it is addressed to */
         event = rd_blob(r, &len);
         if (rd_done(r) && n == sh->base.cfg.self) {
-            intake_take(&sh->intake, from, event, len);
+            intake_accept(&sh->intake, from, event, len);
         }
         return rd_done(r);
     case SHELL_PROGRESS:
@@ -90,24 +90,24 @@ static bool take_message(struct shell *sh, uint32_t from, uint8_t type, struct r
     case SHELL_AILS:
         n = type == SHELL_OBSERVE ? 1u << AIL_OBSERVING : rd_u8(r);
         if (rd_done(r)) {
-            presence_ails(&sh->presence, from, n);
+            presence_note_unhealthy(&sh->presence, from, n);
         }
         return rd_done(r);
     case SHELL_STORAGE:
         rd_str(r, volume, sizeof volume);
         if (rd_done(r)) {
-            deadlines_storage(&sh->deadlines, from, volume);
+            deadlines_storage_is_back(&sh->deadlines, from, volume);
         }
         return rd_done(r);
     case SHELL_PULSE:
-        return pulse_heard(&sh->pulse, from, r);
+        return pulse_on_message(&sh->pulse, from, r);
     case SHELL_ASK:
-        return remote_asked(&sh->remote, from, r);
+        return remote_on_request(&sh->remote, from, r);
     case SHELL_TELL:
-        return remote_told(&sh->remote, from, r);
+        return remote_on_reply(&sh->remote, from, r);
     case SHELL_LOAD:
         sh->decider.dirty = true; /* a migration that waits for a slot may now prefer another target */
-        return load_heard(&sh->load, from, r);
+        return load_on_message(&sh->load, from, r);
     case SHELL_DIGEST:
         return digest_message(&sh->digest, from, r);
     default:
@@ -116,7 +116,7 @@ static bool take_message(struct shell *sh, uint32_t from, uint8_t type, struct r
 }
 
 /* Handles a message for the shell, as opposed to the journal. Malformed messages are counted and dropped. */
-static void own_message(struct shell *sh, uint32_t from, const void *data, size_t len)
+static void handle_shell_message(struct shell *sh, uint32_t from, const void *data, size_t len)
 {
     struct rd r;
     uint8_t type, format;
@@ -132,7 +132,7 @@ static void own_message(struct shell *sh, uint32_t from, const void *data, size_
                      from);
         }
         sh->newer_said = true;
-    } else if (r.bad || format != SHELL_MESSAGE_FORMAT || !take_message(sh, from, type, &r)) {
+    } else if (r.bad || format != SHELL_MESSAGE_FORMAT || !dispatch_shell_message(sh, from, type, &r)) {
         sh->dropped++;
     }
 }
@@ -149,7 +149,7 @@ size_t shell_observer_pulse(uint8_t out[SHELL_OBSERVER_PULSE], uint64_t session,
     struct buf b = BUF_INIT;
     size_t len;
 
-    pulse_head(&b, session, now_ms, false, 0);
+    pulse_write_header(&b, session, now_ms, false, 0);
     len = b.failed || b.len > SHELL_OBSERVER_PULSE ? 0 : b.len;
     if (len != 0) {
         memcpy(out, b.data, len);
@@ -164,7 +164,7 @@ uint64_t shell_observer_answer(uint32_t self, uint64_t session, const void *data
 
     rd_init(&r, data, len);
     return rd_u8(&r) == SHELL_PULSE && rd_u8(&r) == SHELL_MESSAGE_FORMAT
-               ? pulse_of_coordinator(&r, self, session)
+               ? pulse_coordinator_answer(&r, self, session)
                : 0;
 }
 
@@ -175,9 +175,9 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
     if (!shell_enter(sh)) {
         return;
     }
-    presence_heard(&sh->presence, from);
+    presence_note_message(&sh->presence, from);
     if (from == sh->base.cfg.self) {
-        ev.delay_ms = outbox_returned(&sh->outbox, data, len);
+        ev.delay_ms = outbox_note_delivered(&sh->outbox, data, len);
     }
     if (journal_message_peek(data, len)) {
         ev.message.from = from;
@@ -185,7 +185,7 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
         ev.message.len = len;
         driver_feed(&sh->driver, &ev, NULL);
     } else {
-        own_message(sh, from, data, len);
+        handle_shell_message(sh, from, data, len);
     }
     /* Update the lease after every message, because the next one may end the term (S2). */
     self_stop_consider(&sh->self_stop);
@@ -201,12 +201,12 @@ void shell_message(struct shell *sh, uint32_t from, const void *data, size_t len
 
 /* Without quorum, the inventory also determines which VMs to stop (S2). It is reported to the cluster
  * afterwards. */
-static void inventory_over(struct shell *sh, const struct run_result *res)
+static void handle_inventory_result(struct shell *sh, const struct run_result *res)
 {
     struct listing found = {0};
     int rc = inventory_done(&sh->inventory, res, &found);
 
-    self_stop_go_on(&sh->self_stop, rc == 0 ? &found : NULL);
+    self_stop_on_inventory(&sh->self_stop, rc == 0 ? &found : NULL);
     inventory_report(&sh->inventory, &found);
     listing_fini(&found);
 }
@@ -215,9 +215,9 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
 {
     if (r->uuid[0] != '\0' && res->started) {
         /* Report definition changes before the job's result, which may allow the VM to start again. */
-        r->told = follow_told(&sh->follow, r, res->output) == 0 || r->told;
+        r->told = follow_report_changes(&sh->follow, r, res->output) == 0 || r->told;
     }
-    images_told(&sh->images, r, res);
+    images_on_agent_done(&sh->images, r, res);
     switch (r->purpose) {
     case RUN_JOB:
     case RUN_OFF:
@@ -235,10 +235,10 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
         break;
     case RUN_INVENTORY:
         run_free(&sh->runs, r);
-        inventory_over(sh, res);
+        handle_inventory_result(sh, res);
         break;
     case RUN_RECEIVE:
-        jobs_received(&sh->jobs, r, res);
+        jobs_preload_done(&sh->jobs, r, res);
         break;
     case RUN_ADOPT:
         inventory_adopted(&sh->inventory, r, res);
@@ -248,11 +248,11 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
         break;
     case RUN_FIRMWARE:
         firmware_done(&sh->firmware, r, res);
-        inventory_ask(&sh->inventory, true); /* the VM's first start may be waiting for this inventory */
+        inventory_request(&sh->inventory, true); /* the VM's first start may be waiting for this inventory */
         break;
     case RUN_SYNC:
         if (writes_synced(&sh->writes, r, res)) {
-            inventory_ask(&sh->inventory, true);
+            inventory_request(&sh->inventory, true);
         }
         run_free(&sh->runs, r);
         break;
@@ -266,7 +266,7 @@ static void run_done(struct shell *sh, struct run *r, const struct run_result *r
         volume_checks_done(&sh->volume_checks, r, res);
         break;
     case RUN_SEEK:
-        volumes_sought(&sh->volumes, r, res);
+        volumes_poll_done(&sh->volumes, r, res);
         break;
     case RUN_PLACES:
     case RUN_IMAGES:
@@ -302,7 +302,7 @@ void shell_run_done(struct shell *sh, uint64_t id, const struct run_result *res)
 }
 
 /* Reports to all nodes a step that the agent took to make a live migration converge. */
-static void live_step(struct shell *sh, const struct run *r, const char *text)
+static void report_migration_step(struct shell *sh, const struct run *r, const char *text)
 {
     const struct event e = {.kind = EV_VM_STEP, .id = r->job.op};
 
@@ -326,7 +326,7 @@ static void run_progress(struct shell *sh, const struct run *r, const char *text
     double fraction = strtod(text, &end);
 
     if (strncmp(text, step, sizeof step - 1) == 0) {
-        live_step(sh, r, text + sizeof step - 1);
+        report_migration_step(sh, r, text + sizeof step - 1);
         return;
     }
     if (end == text || !(fraction >= 0 && fraction <= 1)) {
@@ -362,7 +362,7 @@ void shell_run_line(struct shell *sh, uint64_t id, const char *line)
 void shell_look(struct shell *sh)
 {
     if (shell_enter(sh)) {
-        inventory_ask(&sh->inventory, false);
+        inventory_request(&sh->inventory, false);
         shell_settle(sh);
     }
 }
@@ -396,7 +396,7 @@ void shell_tick(struct shell *sh)
 
 /* ---- commands ---- */
 
-static int command(struct shell *sh, uint64_t request, struct event *e, struct err *err)
+static int submit_command(struct shell *sh, uint64_t request, struct event *e, struct err *err)
 {
     char why[JOURNAL_TEXT_MAX];
     int rc;
@@ -448,7 +448,7 @@ void shell_command(struct shell *sh, uint64_t request, struct event *e)
                 "clusterd on this node stopped after a fatal error; see its log (journalctl -u clusterd)");
         rc = RC_FAILED;
     } else {
-        rc = command(sh, request, e, &err);
+        rc = submit_command(sh, request, e, &err);
     }
     event_fini(e);
     if (rc != 0) {
@@ -468,7 +468,7 @@ int shell_create(struct shell *sh, struct err *err)
             err, RC_FAILED,
             "clusterd on this node stopped after a fatal error; see its log (journalctl -u clusterd)");
     }
-    rc = members_create(&sh->members, err);
+    rc = members_create_cluster(&sh->members, err);
     shell_settle(sh);
     return rc;
 }
@@ -482,7 +482,7 @@ int shell_force(struct shell *sh, node_set down, node_set alive, const char *by,
             err, RC_FAILED,
             "clusterd on this node stopped after a fatal error; see its log (journalctl -u clusterd)");
     }
-    rc = members_force(&sh->members, down, alive, by, false, err);
+    rc = members_force_quorum(&sh->members, down, alive, by, false, err);
     shell_settle(sh);
     return rc;
 }
@@ -491,7 +491,7 @@ void shell_ask(struct shell *sh, uint64_t request, uint32_t node, const char *ac
                uint32_t timeout_ms)
 {
     if (shell_enter(sh)) {
-        remote_ask(&sh->remote, request, node, action, text, timeout_ms);
+        remote_send_request(&sh->remote, request, node, action, text, timeout_ms);
         shell_settle(sh);
     }
 }

@@ -45,12 +45,12 @@
 struct shell {
     struct base base;
     struct outbox outbox;
-    struct replica replica;
+    struct local_state replica;
     struct progress progress;
     struct presence presence;
     struct pulse pulse;
     struct lease lease;
-    struct doubt doubt;
+    struct fence_prestart doubt;
     struct counts counts;
     struct trail trail;
     struct persist persist;

@@ -61,7 +61,7 @@ const char *shell_trail_error(const struct shell *sh)
 
 const struct err *shell_refusal(const struct shell *sh, uint32_t node)
 {
-    return presence_refusal(&sh->presence, node);
+    return presence_join_refusal(&sh->presence, node);
 }
 
 uint32_t shell_slow_ring_ms(const struct shell *sh)
@@ -71,7 +71,7 @@ uint32_t shell_slow_ring_ms(const struct shell *sh)
 
 const char *shell_vms_end(const struct shell *sh)
 {
-    return self_stop_says(&sh->self_stop);
+    return self_stop_status_text(&sh->self_stop);
 }
 
 uint32_t shell_ring_ms(const struct shell *sh)
@@ -86,7 +86,7 @@ bool shell_has_arbiter(const struct shell *sh)
 
 bool shell_is_removed(const struct shell *sh)
 {
-    return replica_is_removed(&sh->replica);
+    return local_state_is_removed(&sh->replica);
 }
 
 int64_t shell_gone_ms(const struct shell *sh, uint32_t node)
@@ -132,7 +132,7 @@ bool shell_witness(const struct shell *sh, struct journal_witness_status *status
     if (err->rc == 0 && status->why[0] != '\0') {
         err_set(err, RC_FAILED, "%s", status->why);
     }
-    return replica_known(&sh->replica)->witness.index != 0;
+    return local_state_last_known(&sh->replica)->witness.index != 0;
 }
 
 void shell_tally(const struct shell *sh, struct tally *out)

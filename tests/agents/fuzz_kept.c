@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "agents/vm/kept.h"
+#include "agents/vm/snapshot_list.h"
 #include "common/hash.h"
 
 #define HEAD 21 /* the file's first line; the hash follows */
@@ -14,20 +14,20 @@ static void parse(const uint8_t *data, size_t len)
 {
     struct err e = ERR_INIT;
     struct buf b = BUF_INIT;
-    struct kept k;
+    struct snapshot_list k;
 
-    if (kept_parse(data, len, &k, &e) != 0) {
+    if (snapshot_list_parse(data, len, &k, &e) != 0) {
         assert(e.rc != 0 && e.msg[0] != '\0' && k.n == 0 && k.item == NULL);
         return;
     }
-    assert(k.n <= KEPT_MAX);
-    kept_format(&k, &b);
+    assert(k.n <= SNAPSHOT_LIST_MAX);
+    snapshot_list_format(&k, &b);
     assert(!b.failed && b.len == len && memcmp(b.data, data, len) == 0);
     while (k.n > 0) {
-        assert(kept_find(&k, k.item[0].kind, k.item[0].name) == &k.item[0]);
-        kept_remove(&k, &k.item[0]);
+        assert(snapshot_list_find(&k, k.item[0].kind, k.item[0].name) == &k.item[0]);
+        snapshot_list_remove(&k, &k.item[0]);
     }
-    kept_fini(&k);
+    snapshot_list_fini(&k);
     buf_fini(&b);
 }
 

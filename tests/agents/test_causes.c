@@ -53,8 +53,8 @@ static void a_log_tells_the_cause(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
-        cause_in_log(table[i].log, &c);
-        assert_string_equal(cause_word(c.kind), cause_word(table[i].kind));
+        cause_from_domain_log(table[i].log, &c);
+        assert_string_equal(cause_keyword(c.kind), cause_keyword(table[i].kind));
         if (strstr(c.text, table[i].text) == NULL) {
             fail_msg("'%s' lacks '%s'", c.text, table[i].text);
         }
@@ -81,11 +81,12 @@ static void libvirt_guests_notes_whom_it_shuts_down(void **unused)
     static const char uuid[] = "ad4f5cd2-5bc1-4902-ac4d-14ce5dca8248";
 
     (void)unused;
-    assert_true(
-        cause_is_guests(list, 1000, uuid, 500, 1420)); /* as long as that it took, after another one */
-    assert_false(cause_is_guests(list, 1000, "1cae6135-e0e7-4b4e-8c79-f93c3bec823b", 500, 1420));
-    assert_false(cause_is_guests(list, 1000, uuid, 1100, 1420)); /* the list is of an earlier life */
-    assert_false(cause_is_guests(list, 1000, uuid, 500, 90000)); /* it had not heard, and ran on for a day */
+    assert_true(cause_is_libvirt_guests(list, 1000, uuid, 500,
+                                        1420)); /* as long as that it took, after another one */
+    assert_false(cause_is_libvirt_guests(list, 1000, "1cae6135-e0e7-4b4e-8c79-f93c3bec823b", 500, 1420));
+    assert_false(cause_is_libvirt_guests(list, 1000, uuid, 1100, 1420)); /* the list is of an earlier life */
+    assert_false(
+        cause_is_libvirt_guests(list, 1000, uuid, 500, 90000)); /* it had not heard, and ran on for a day */
 }
 
 static void the_kernel_names_whom_it_kills(void **unused)

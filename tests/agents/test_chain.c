@@ -13,9 +13,9 @@
 
 static char dir[] = "/tmp/chain.XXXXXX";
 
-/* The domain's text after chain_name(), with a disk of this image, and without the test's folder; the caller
- * frees it. */
-static char *named(const char *image, const char *format, const char *more)
+/* The domain's text after domain_add_backing_chains(), with a disk of this image, and without the test's
+ * folder; the caller frees it. */
+static char *xml_with_chain(const char *image, const char *format, const char *more)
 {
     char xml[1024], *text;
     struct err e = ERR_INIT;
@@ -27,7 +27,7 @@ static char *named(const char *image, const char *format, const char *more)
         "<target dev='vda'/></disk></devices></domain>",
         format, dir, image, more);
     assert_int_equal(domain_load(xml, strlen(xml), "test", &d, &e), RC_OK);
-    assert_int_equal(chain_name(&d), RC_OK);
+    assert_int_equal(domain_add_backing_chains(&d), RC_OK);
     text = strdup(d.xml);
     domain_fini(&d);
     for (char *at; (at = strstr(text, dir)) != NULL;) {
@@ -36,9 +36,9 @@ static char *named(const char *image, const char *format, const char *more)
     return text;
 }
 
-static void says(const char *image, const char *want)
+static void assert_chain_has(const char *image, const char *want)
 {
-    char *text = named(image, "qcow2", "");
+    char *text = xml_with_chain(image, "qcow2", "");
 
     if (strstr(text, want) == NULL) {
         fail_msg("'%s' lacks '%s'", text, want);
@@ -46,9 +46,9 @@ static void says(const char *image, const char *want)
     free(text);
 }
 
-static void leaves(const char *image, const char *format, const char *more)
+static void assert_unchanged(const char *image, const char *format, const char *more)
 {
-    char *text = named(image, format, more);
+    char *text = xml_with_chain(image, format, more);
 
     if (strstr(text, "<format") != NULL) {
         fail_msg("'%s' names more than is certain", text);
@@ -64,13 +64,14 @@ static void all_images_are_named(void **unused)
          "w.daily;"
          "qemu-img create -q -f qcow2 -b $D/w.daily -F qcow2 w.monday; qemu-img create -q -f qcow2 lone 1M;"
          "qemu-img create -q -f qcow2 -b lone -F qcow2 on-lone");
-    says("w.monday", "<backingStore type=\"file\"><format type=\"qcow2\"/><source file=\"/w.daily\"/>"
+    assert_chain_has("w.monday",
+                     "<backingStore type=\"file\"><format type=\"qcow2\"/><source file=\"/w.daily\"/>"
                      "<backingStore type=\"file\"><format type=\"raw\"/><source file=\"/disk.raw\"/>"
                      "<backingStore/></backingStore></backingStore>");
-    says("on-lone", "<source file=\"/lone\"/><backingStore/></backingStore>");
-    leaves("lone", "qcow2", "");
-    leaves("w.monday", "raw", "");
-    leaves("w.monday", "qcow2", "<backingStore/>"); /* its owner has said it */
+    assert_chain_has("on-lone", "<source file=\"/lone\"/><backingStore/></backingStore>");
+    assert_unchanged("lone", "qcow2", "");
+    assert_unchanged("w.monday", "raw", "");
+    assert_unchanged("w.monday", "qcow2", "<backingStore/>"); /* its owner has said it */
 }
 
 /* An end that is none would hide what lies below it from the guest. */
@@ -86,12 +87,12 @@ static void what_is_not_certain_is_left_to_libvirt(void **unused)
          "qemu-img create -q -f qcow2 -o data_file=$D/data below-data 1M;"
          "qemu-img create -q -f qcow2 -b below-data -F qcow2 on-data; printf x >no-image;"
          "qemu-img create -q -f qcow2 -u -b no-image -F qcow2 odd 1M");
-    leaves("far", "qcow2", "");
-    leaves("on-far", "qcow2", "");
-    leaves("lost", "qcow2", "");
-    leaves("part", "qcow2", "");
-    leaves("on-data", "qcow2", "");
-    leaves("odd", "qcow2", "");
+    assert_unchanged("far", "qcow2", "");
+    assert_unchanged("on-far", "qcow2", "");
+    assert_unchanged("lost", "qcow2", "");
+    assert_unchanged("part", "qcow2", "");
+    assert_unchanged("on-data", "qcow2", "");
+    assert_unchanged("odd", "qcow2", "");
 }
 
 static int clean(void **unused)

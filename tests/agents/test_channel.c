@@ -16,7 +16,8 @@
 #define TCP "qemu+tcp://node2/system"
 #define TLS "qemu+tls://node2/system"
 
-static void goes(enum channel c, bool certificate, bool addresses, const char *uri, bool tls, bool other)
+static void assert_route(enum channel c, bool certificate, bool addresses, const char *uri, bool tls,
+                         bool other)
 {
     struct err e = ERR_INIT;
     bool by_tls, by_uri;
@@ -40,13 +41,13 @@ static void does_not_go(enum channel c, bool certificate, bool addresses, const 
 static void each_channel_has_its_ways(void **unused)
 {
     (void)unused;
-    goes(CHANNEL_AUTO, true, true, SSH, true, true);
-    goes(CHANNEL_AUTO, false, true, SSH, false, true);
-    goes(CHANNEL_AUTO, true, false, TCP, false, true); /* the operator's own way */
-    goes(CHANNEL_PLAIN, true, true, SSH, true, true);
-    goes(CHANNEL_TLS, true, true, SSH, true, false);
-    goes(CHANNEL_TLS, false, false, TLS, false, true);
-    goes(CHANNEL_SSH, true, true, SSH, false, true);
+    assert_route(CHANNEL_AUTO, true, true, SSH, true, true);
+    assert_route(CHANNEL_AUTO, false, true, SSH, false, true);
+    assert_route(CHANNEL_AUTO, true, false, TCP, false, true); /* the operator's own way */
+    assert_route(CHANNEL_PLAIN, true, true, SSH, true, true);
+    assert_route(CHANNEL_TLS, true, true, SSH, true, false);
+    assert_route(CHANNEL_TLS, false, false, TLS, false, true);
+    assert_route(CHANNEL_SSH, true, true, SSH, false, true);
 }
 
 static void what_a_host_cannot_do_is_refused_with_the_remedy(void **unused)
@@ -57,10 +58,10 @@ static void what_a_host_cannot_do_is_refused_with_the_remedy(void **unused)
     does_not_go(CHANNEL_SSH, true, false, TLS, TLS, "remove migration_uri");
 }
 
-static const char *taken(enum channel c, struct route route, bool rdma)
+static const char *channel_used(enum channel c, struct route route, bool rdma)
 {
-    channel_set(c, &route);
-    return channel_taken(&route, rdma);
+    channel_apply_to_route(c, &route);
+    return channel_used_name(&route, rdma);
 }
 
 static void memory_goes_as_the_channel_says(void **unused)
@@ -68,12 +69,12 @@ static void memory_goes_as_the_channel_says(void **unused)
     const struct route ours = {.uri = TLS, .tls = true}, own = {.uri = TLS}, ssh = {.uri = SSH};
 
     (void)unused;
-    assert_string_equal(taken(CHANNEL_AUTO, ours, false), "tls");
-    assert_string_equal(taken(CHANNEL_AUTO, ours, true), "plain"); /* RDMA */
-    assert_string_equal(taken(CHANNEL_AUTO, ssh, false), "plain");
-    assert_string_equal(taken(CHANNEL_PLAIN, ours, false), "plain");
-    assert_string_equal(taken(CHANNEL_TLS, own, false), "tls");
-    assert_string_equal(taken(CHANNEL_SSH, ssh, false), "ssh");
+    assert_string_equal(channel_used(CHANNEL_AUTO, ours, false), "tls");
+    assert_string_equal(channel_used(CHANNEL_AUTO, ours, true), "plain"); /* RDMA */
+    assert_string_equal(channel_used(CHANNEL_AUTO, ssh, false), "plain");
+    assert_string_equal(channel_used(CHANNEL_PLAIN, ours, false), "plain");
+    assert_string_equal(channel_used(CHANNEL_TLS, own, false), "tls");
+    assert_string_equal(channel_used(CHANNEL_SSH, ssh, false), "ssh");
 }
 
 static void not_every_method_is_encrypted(void **unused)
@@ -92,21 +93,21 @@ static void not_every_method_is_encrypted(void **unused)
 static void words_are_those_of_the_option(void **unused)
 {
     (void)unused;
-    assert_int_equal(channel_from("ssh"), CHANNEL_SSH);
-    assert_int_equal(channel_from("auto"), CHANNEL_AUTO);
-    assert_int_equal(channel_from("TLS"), CHANNEL_COUNT);
-    assert_int_equal(channel_from(""), CHANNEL_COUNT);
+    assert_int_equal(channel_parse("ssh"), CHANNEL_SSH);
+    assert_int_equal(channel_parse("auto"), CHANNEL_AUTO);
+    assert_int_equal(channel_parse("TLS"), CHANNEL_COUNT);
+    assert_int_equal(channel_parse(""), CHANNEL_COUNT);
 }
 
 static void post_copy_is_resumed_only_where_libvirt_survives_it(void **unused)
 {
     (void)unused;
-    assert_false(post_copy_version_resumes(8004000));
-    assert_true(post_copy_version_resumes(8005000));
-    assert_true(post_copy_version_resumes(11001000));
-    assert_false(post_copy_version_resumes(11002000));
-    assert_false(post_copy_version_resumes(11003001));
-    assert_true(post_copy_version_resumes(11004000));
+    assert_false(libvirt_can_resume_post_copy(8004000));
+    assert_true(libvirt_can_resume_post_copy(8005000));
+    assert_true(libvirt_can_resume_post_copy(11001000));
+    assert_false(libvirt_can_resume_post_copy(11002000));
+    assert_false(libvirt_can_resume_post_copy(11003001));
+    assert_true(libvirt_can_resume_post_copy(11004000));
 }
 
 static void a_slow_link_gets_the_best_compression_on_offer(void **unused)
@@ -128,13 +129,14 @@ static void a_slow_link_gets_the_best_compression_on_offer(void **unused)
 static void only_a_refusal_changes_the_method(void **unused)
 {
     (void)unused;
-    assert_true(
-        method_is_refusal(VIR_ERR_ARGUMENT_UNSUPPORTED, "Migration option 'compress' is not supported"));
-    assert_true(method_is_refusal(VIR_ERR_INVALID_ARG, "Unsupported compression method 'zstd'"));
-    assert_true(
-        method_is_refusal(VIR_ERR_INTERNAL_ERROR, "unable to execute QEMU command 'migrate-set-parameters'"));
-    assert_false(method_is_refusal(VIR_ERR_SYSTEM_ERROR, "unable to connect to server: No route to host"));
-    assert_false(method_is_refusal(VIR_ERR_INTERNAL_ERROR, "QEMU unexpectedly closed the monitor"));
+    assert_true(method_error_is_unsupported(VIR_ERR_ARGUMENT_UNSUPPORTED,
+                                            "Migration option 'compress' is not supported"));
+    assert_true(method_error_is_unsupported(VIR_ERR_INVALID_ARG, "Unsupported compression method 'zstd'"));
+    assert_true(method_error_is_unsupported(VIR_ERR_INTERNAL_ERROR,
+                                            "unable to execute QEMU command 'migrate-set-parameters'"));
+    assert_false(
+        method_error_is_unsupported(VIR_ERR_SYSTEM_ERROR, "unable to connect to server: No route to host"));
+    assert_false(method_error_is_unsupported(VIR_ERR_INTERNAL_ERROR, "QEMU unexpectedly closed the monitor"));
 }
 
 int main(void)

@@ -33,7 +33,7 @@ static int clean(void **unused)
     return 0;
 }
 
-static const char *in(const char *folder, const char *name)
+static const char *path_in(const char *folder, const char *name)
 {
     static char path[8][256];
     static int i;
@@ -79,9 +79,9 @@ static void only_data_are_copied(void **unused)
     (void)unused;
     make("truncate -s 3G $D/a; for at in 0 700 2999; do dd if=/dev/urandom of=$D/a bs=1M count=2 seek=$at "
          "conv=notrunc status=none; done; printf end >>$D/a");
-    assert_int_equal(copy(in(dir, "a"), in(dir, "b"), &pace), RC_OK);
-    assert_int_equal(status(in(dir, "b")).st_size, status(in(dir, "a")).st_size);
-    assert_in_range(status(in(dir, "b")).st_blocks * 512, 6 * MIB, 7 * MIB);
+    assert_int_equal(copy(path_in(dir, "a"), path_in(dir, "b"), &pace), RC_OK);
+    assert_int_equal(status(path_in(dir, "b")).st_size, status(path_in(dir, "a")).st_size);
+    assert_in_range(status(path_in(dir, "b")).st_blocks * 512, 6 * MIB, 7 * MIB);
     assert_int_equal(pace.done, pace.total);
     make("for at in 0 699 2998; do for f in a b; do dd if=$D/$f bs=1M skip=$at count=4 status=none | md5sum; "
          "done |"
@@ -97,9 +97,9 @@ static void zeros_become_holes(void **unused)
     make(
         "dd if=/dev/zero of=$V/z bs=1M count=20 status=none; printf x | dd of=$V/z bs=1M seek=9 conv=notrunc "
         "status=none");
-    assert_int_equal(copy(in(vol, "z"), in(dir, "z"), &pace), RC_OK);
+    assert_int_equal(copy(path_in(vol, "z"), path_in(dir, "z"), &pace), RC_OK);
     make("cmp $V/z $D/z");
-    assert_in_range(status(in(dir, "z")).st_blocks * 512, 1, MIB);
+    assert_in_range(status(path_in(dir, "z")).st_blocks * 512, 1, MIB);
 }
 
 static void a_copy_keeps_its_pace(void **unused)
@@ -109,18 +109,18 @@ static void a_copy_keeps_its_pace(void **unused)
 
     (void)unused;
     make("dd if=/dev/urandom of=$V/p bs=1M count=10 status=none");
-    assert_int_equal(copy(in(vol, "p"), in(dir, "p"), &pace), RC_OK);
+    assert_int_equal(copy(path_in(vol, "p"), path_in(dir, "p"), &pace), RC_OK);
     assert_true(ocf_now_ms() - began >= 900);
     make("cmp $V/p $D/p");
 }
 
 /* ---- names ---- */
 
-static void below(const char *image, const char *wants)
+static void assert_backing_file(const char *image, const char *wants)
 {
-    struct image_below b;
+    struct image_backing b;
 
-    assert_int_equal(image_read(image, "qcow2", &b), RC_OK);
+    assert_int_equal(image_read_backing(image, "qcow2", &b), RC_OK);
     assert_string_equal(b.backing, wants);
 }
 
@@ -134,18 +134,18 @@ static void an_image_gets_another_one_below(void **unused)
          "qemu-img create -q -u -f qcow2 -o cluster_size=512 -b base -F qcow2 $D/narrow 1M;"
          "qemu-img create -q -u -f qcow2 -b 'json:{\"driver\":\"qcow2\",\"file\":{\"driver\":\"file\","
          "\"filename\":\"/a/base\"}}' -F qcow2 $D/json 1M");
-    assert_int_equal(image_put_below(in(dir, "top"), "/vol/longer-than-before", &e), RC_OK);
-    below(in(dir, "top"), "/vol/longer-than-before");
-    assert_int_equal(image_put_below(in(dir, "top"), in(dir, "base"), &e), RC_OK);
+    assert_int_equal(image_set_backing_file(path_in(dir, "top"), "/vol/longer-than-before", &e), RC_OK);
+    assert_backing_file(path_in(dir, "top"), "/vol/longer-than-before");
+    assert_int_equal(image_set_backing_file(path_in(dir, "top"), path_in(dir, "base"), &e), RC_OK);
     make("qemu-img check -q $D/top; qemu-img info --backing-chain $D/top >/dev/null");
-    assert_int_equal(image_put_below(in(dir, "json"), "/b/other", &e), RC_OK);
-    below(in(dir, "json"), "/b/other");
+    assert_int_equal(image_set_backing_file(path_in(dir, "json"), "/b/other", &e), RC_OK);
+    assert_backing_file(path_in(dir, "json"), "/b/other");
     make("qemu-img info $D/json | grep -qF '\"filename\":\"/b/other\"}}'");
     memset(name + 1, 'x', 500);
-    assert_int_equal(image_put_below(in(dir, "narrow"), name, &e), RC_REFUSED);
-    below(in(dir, "narrow"), in(dir, "base"));
-    assert_int_equal(image_put_below(in(dir, "base"), "/b/other", &e), RC_OK);
-    below(in(dir, "base"), "");
+    assert_int_equal(image_set_backing_file(path_in(dir, "narrow"), name, &e), RC_REFUSED);
+    assert_backing_file(path_in(dir, "narrow"), path_in(dir, "base"));
+    assert_int_equal(image_set_backing_file(path_in(dir, "base"), "/b/other", &e), RC_OK);
+    assert_backing_file(path_in(dir, "base"), "");
 }
 
 static void all_that_names_a_file_follows(void **unused)
@@ -206,8 +206,8 @@ static void a_disk_becomes_another_thing(void **unused)
 /* C6: the saved state fits the copies, and says which names the domain in it has for them. */
 static void a_saved_state_moves_again_and_again(void **unused)
 {
-    const char *const first[] = {"/old/a", in(dir, "s1"), "/old/b", in(dir, "t1")};
-    const char *const second[] = {in(dir, "s1"), in(dir, "s2")};
+    const char *const first[] = {"/old/a", path_in(dir, "s1"), "/old/b", path_in(dir, "t1")};
+    const char *const second[] = {path_in(dir, "s1"), path_in(dir, "s2")};
     struct state s, read;
     struct buf b = BUF_INIT;
     struct err e = ERR_INIT;
@@ -228,9 +228,9 @@ static void a_saved_state_moves_again_and_again(void **unused)
     assert_int_equal(state_parse((const char *)b.data, b.len, &read, &e), RC_OK);
     assert_int_equal(read.n_names, 4);
     assert_string_equal(read.names[0], "/old/a");
-    assert_string_equal(read.names[1], in(dir, "s2"));
-    assert_string_equal(read.names[3], in(dir, "t1"));
-    assert_string_equal(read.disks[0].path, in(dir, "s2"));
+    assert_string_equal(read.names[1], path_in(dir, "s2"));
+    assert_string_equal(read.names[3], path_in(dir, "t1"));
+    assert_string_equal(read.disks[0].path, path_in(dir, "s2"));
     assert_int_equal(state_check_disks(&read, &e), RC_OK);
     make("echo 4 >>$D/s2");
     assert_int_equal(state_check_disks(&read, &e), RC_REFUSED);
@@ -243,7 +243,7 @@ static void a_saved_state_moves_again_and_again(void **unused)
 
 static struct base_image base_image(const char *name)
 {
-    struct stat st = status(in(vol, name));
+    struct stat st = status(path_in(vol, name));
 
     return (struct base_image){.dev = st.st_dev, .ino = st.st_ino};
 }
@@ -263,19 +263,19 @@ static void what_carries_an_image_is_known(void **unused)
     assert_int_equal(image_scan_volumes(v, 3, "/dev", &e), RC_OK);
     assert_int_equal(v[0].on, 2);
     assert_string_equal(v[0].above, "");
-    assert_string_equal(v[1].above, in(vol, "deep/c2"));
+    assert_string_equal(v[1].above, path_in(vol, "deep/c2"));
     assert_int_equal(v[2].on, 0);
     assert_string_equal(v[2].above, "");
 }
 
 static void who_has_a_file_open_is_seen(void **unused)
 {
-    int one = open(in(dir, "a"), O_RDWR | O_CLOEXEC), two = open(in(dir, "a"), O_RDWR | O_CLOEXEC);
+    int one = open(path_in(dir, "a"), O_RDWR | O_CLOEXEC), two = open(path_in(dir, "a"), O_RDWR | O_CLOEXEC);
 
     (void)unused;
-    assert_int_equal(imagelock_is_used(in(dir, "a")), 0);
+    assert_int_equal(imagelock_is_used(path_in(dir, "a")), 0);
     assert_int_equal(imagelock_take_to_read(one), 1);
-    assert_int_equal(imagelock_is_used(in(dir, "a")), 1);
+    assert_int_equal(imagelock_is_used(path_in(dir, "a")), 1);
     assert_int_equal(imagelock_take_to_read(two), 1);
     assert_int_equal(imagelock_take(two), 0); /* nobody may write what others read */
     (void)close(one);

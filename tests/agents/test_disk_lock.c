@@ -32,7 +32,7 @@ static int clean(void **unused)
 }
 
 /* A VM of that node takes the disk; `off` as in disk_lock.h. */
-static int take(const char *node, const char *disk, const char *off)
+static int lock_disk_on_node(const char *node, const char *disk, const char *off)
 {
     struct disk_locks l = {.n = 0};
     char stamp[128];
@@ -51,18 +51,18 @@ static void refused(int rc, const char *why)
 
 static void a_disk_is_one_nodes(void **unused)
 {
-    int has = take("node1", "naa.600a", ""), other;
+    int has = lock_disk_on_node("node1", "naa.600a", ""), other;
 
     (void)unused;
     assert_true(has >= 0);
-    refused(take("node2", "naa.600a", ""), "node 'node1'");
-    refused(take("node10", "naa.600a", ""), "node 'node1'");
-    refused(take("node1", "naa.600a", ""), "another VM on this host");
-    other = take("node2", "naa.600b", "");
+    refused(lock_disk_on_node("node2", "naa.600a", ""), "node 'node1'");
+    refused(lock_disk_on_node("node10", "naa.600a", ""), "node 'node1'");
+    refused(lock_disk_on_node("node1", "naa.600a", ""), "another VM on this host");
+    other = lock_disk_on_node("node2", "naa.600b", "");
     assert_true(other >= 0);
     assert_int_equal(close(other) | close(has), 0);
 
-    has = take("node2", "naa.600a", ""); /* whoever was refused has kept nothing */
+    has = lock_disk_on_node("node2", "naa.600a", ""); /* whoever was refused has kept nothing */
     assert_true(has >= 0);
     assert_int_equal(close(has), 0);
 }
@@ -70,31 +70,32 @@ static void a_disk_is_one_nodes(void **unused)
 /* A file server keeps the locks of a crashed host for a while; the cluster knows better. */
 static void a_node_that_is_off_has_no_disk(void **unused)
 {
-    int has = take("node1", "naa.600a", ""), next;
+    int has = lock_disk_on_node("node1", "naa.600a", ""), next;
 
     (void)unused;
-    refused(take("node2", "naa.600a", "node10 node3"), "node 'node1'");
-    next = take("node2", "naa.600a", "node3 node1");
+    refused(lock_disk_on_node("node2", "naa.600a", "node10 node3"), "node 'node1'");
+    next = lock_disk_on_node("node2", "naa.600a", "node3 node1");
     assert_true(next >= 0);
     assert_int_equal(close(next) | close(has), 0);
 }
 
 static void a_vm_that_arrives_live_has_its_disk_on_both(void **unused)
 {
-    int source = take("node1", "naa.600a", ""), target = take("node2", "naa.600a", NULL);
+    int source = lock_disk_on_node("node1", "naa.600a", ""),
+        target = lock_disk_on_node("node2", "naa.600a", NULL);
 
     (void)unused;
     assert_true(source >= 0 && target >= 0);
-    refused(take("node10", "naa.600a", ""), "is in use on node");
+    refused(lock_disk_on_node("node10", "naa.600a", ""), "is in use on node");
     assert_int_equal(close(source), 0);
-    refused(take("node1", "naa.600a", ""), "node 'node2'");
+    refused(lock_disk_on_node("node1", "naa.600a", ""), "node 'node2'");
     assert_int_equal(close(target), 0);
 }
 
 static void a_volume_without_the_stamp_locks_nothing(void **unused)
 {
     (void)unused;
-    assert_int_equal(take("node4", "naa.600a", ""), RC_IO);
+    assert_int_equal(lock_disk_on_node("node4", "naa.600a", ""), RC_IO);
 }
 
 int main(void)

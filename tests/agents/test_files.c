@@ -12,7 +12,7 @@
 
 #include "agents/base/files.h"
 #include "agents/volume/imagelock.h"
-#include "agents/vm/kept.h"
+#include "agents/vm/snapshot_list.h"
 #include "agents/volume/disk_id.h"
 #include "agents/volume/mounts.h"
 #include "agents/disk/state.h"
@@ -146,31 +146,32 @@ static void snapshots_read_as_they_were_written(void **unused)
 {
     struct err e = ERR_INIT;
     struct buf b = BUF_INIT;
-    struct kept k, again;
+    struct snapshot_list k, again;
 
     (void)unused;
-    kept_init(&k);
-    assert_non_null(kept_add(&k, KEPT_SNAPSHOT, "first", "<domainsnapshot/>"));
-    kept_add(&k, KEPT_SNAPSHOT, "before the update", "<domainsnapshot>\n</domainsnapshot>")->current = true;
-    kept_add(&k, KEPT_CHECKPOINT, "first", "<domaincheckpoint/>")->refused = true;
-    kept_format(&k, &b);
-    assert_int_equal(kept_parse(b.data, b.len, &again, &e), RC_OK);
+    snapshot_list_init(&k);
+    assert_non_null(snapshot_list_add(&k, KIND_SNAPSHOT, "first", "<domainsnapshot/>"));
+    snapshot_list_add(&k, KIND_SNAPSHOT, "before the update", "<domainsnapshot>\n</domainsnapshot>")
+        ->current = true;
+    snapshot_list_add(&k, KIND_CHECKPOINT, "first", "<domaincheckpoint/>")->refused = true;
+    snapshot_list_format(&k, &b);
+    assert_int_equal(snapshot_list_parse(b.data, b.len, &again, &e), RC_OK);
     assert_int_equal(again.n, 3);
-    assert_true(kept_find(&again, KEPT_SNAPSHOT, "before the update")->current);
+    assert_true(snapshot_list_find(&again, KIND_SNAPSHOT, "before the update")->current);
     assert_false(again.item[0].current || again.item[0].refused);
-    assert_true(kept_find(&again, KEPT_CHECKPOINT, "first")->refused);
+    assert_true(snapshot_list_find(&again, KIND_CHECKPOINT, "first")->refused);
     assert_string_equal(again.item[1].xml, "<domainsnapshot>\n</domainsnapshot>");
-    kept_remove(&again, kept_find(&again, KEPT_SNAPSHOT, "first"));
-    assert_null(kept_find(&again, KEPT_SNAPSHOT, "first"));
+    snapshot_list_remove(&again, snapshot_list_find(&again, KIND_SNAPSHOT, "first"));
+    assert_null(snapshot_list_find(&again, KIND_SNAPSHOT, "first"));
     assert_int_equal(again.n, 2);
-    kept_fini(&again);
+    snapshot_list_fini(&again);
     for (size_t i = 0; i < b.len; i++) { /* any byte that has changed, and any end that is missing */
         b.data[i] ^= 1;
-        assert_int_equal(kept_parse(b.data, b.len, &again, &e), RC_CORRUPT);
+        assert_int_equal(snapshot_list_parse(b.data, b.len, &again, &e), RC_CORRUPT);
         b.data[i] ^= 1;
-        assert_int_equal(kept_parse(b.data, i, &again, &e), RC_CORRUPT);
+        assert_int_equal(snapshot_list_parse(b.data, i, &again, &e), RC_CORRUPT);
     }
-    kept_fini(&k);
+    snapshot_list_fini(&k);
     buf_fini(&b);
 }
 

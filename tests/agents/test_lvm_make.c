@@ -55,14 +55,14 @@ static void assert_said(const char *wants)
 static void paths_of_logical_volumes(void **unused)
 {
     (void)unused;
-    assert_true(lvm_volume_is(PATH));
-    assert_false(lvm_volume_is("/dev/vg_san"));
-    assert_false(lvm_volume_is("/dev/vg_san/"));
-    assert_false(lvm_volume_is("/dev/mapper/web1"));
-    assert_false(lvm_volume_is("/dev/disk/by-id/wwn-7"));
-    assert_false(lvm_volume_is("/var/lib/clusterd/volumes/vol1/web1.img"));
-    assert_false(lvm_volume_is("nbd:storage/web1"));
-    assert_false(lvm_volume_is("web1"));
+    assert_true(lvm_is_volume_path(PATH));
+    assert_false(lvm_is_volume_path("/dev/vg_san"));
+    assert_false(lvm_is_volume_path("/dev/vg_san/"));
+    assert_false(lvm_is_volume_path("/dev/mapper/web1"));
+    assert_false(lvm_is_volume_path("/dev/disk/by-id/wwn-7"));
+    assert_false(lvm_is_volume_path("/var/lib/clusterd/volumes/vol1/web1.img"));
+    assert_false(lvm_is_volume_path("nbd:storage/web1"));
+    assert_false(lvm_is_volume_path("web1"));
 }
 
 static void one_is_made_with_its_tag(void **unused)
@@ -71,7 +71,7 @@ static void one_is_made_with_its_tag(void **unused)
 
     (void)unused;
     there_is("");
-    assert_int_equal(lvm_volume_make(PATH, UUID, 5000000, &e), RC_OK);
+    assert_int_equal(lvm_volume_create(PATH, UUID, 5000000, &e), RC_OK);
     assert_said("lvcreate --yes --type linear --name vm-web1.m3-47 --size 4883k --zero n --wipesignatures n "
                 "--activate n --setautoactivation n --addtag clusterd-" UUID " -- vg_san");
 }
@@ -82,7 +82,7 @@ static void a_full_group_is_refused_with_the_figures(void **unused)
 
     (void)unused;
     there_is("");
-    assert_int_equal(lvm_volume_make(PATH, UUID, (4ull << 30) + 1, &e), RC_REFUSED);
+    assert_int_equal(lvm_volume_create(PATH, UUID, (4ull << 30) + 1, &e), RC_REFUSED);
     assert_non_null(strstr(e.msg, "has only 4 GiB free, but 4 GiB are needed (1 B short)"));
     assert_said("");
 }

@@ -19,7 +19,7 @@
 #include "shell.h"
 
 static char vol[] = "/dev/shm/places.XXXXXX", host[] = "/tmp/places.XXXXXX";
-static struct places found;
+static struct host_dependencies found;
 
 static int clean(void **unused)
 {
@@ -29,7 +29,7 @@ static int clean(void **unused)
 }
 
 /* $V and $H in a text become the folders. */
-static void fill(const char *text, char *out, size_t size)
+static void expand_directories(const char *text, char *out, size_t size)
 {
     size_t n = 0;
 
@@ -46,29 +46,29 @@ static void fill(const char *text, char *out, size_t size)
     out[n] = '\0';
 }
 
-static void look(const char *inside)
+static void check_dependencies(const char *inside)
 {
     char xml[4096], sums[64];
     struct err e = ERR_INIT;
     struct domain_needs needs;
     struct domain d;
 
-    fill(inside, xml, sizeof xml);
+    expand_directories(inside, xml, sizeof xml);
     (void)snprintf(sums, sizeof sums, "%s/sums", host);
     assert_int_equal(domain_load(xml, strlen(xml), "test", &d, &e), RC_OK);
     assert_int_equal(domain_needs(&d, &needs), RC_OK);
-    if (places_look(&needs, "/dev", sums, 0, &found, &e) != RC_OK) {
+    if (host_dependencies_check(&needs, "/dev", sums, 0, &found, &e) != RC_OK) {
         fail_msg("%s", e.msg);
     }
     domain_needs_fini(&needs);
     domain_fini(&d);
 }
 
-static void says(const char *text, const char *words)
+static void assert_mentions(const char *text, const char *words)
 {
     char want[1024];
 
-    fill(words, want, sizeof want);
+    expand_directories(words, want, sizeof want);
     if (words[0] == '\0' ? text[0] != '\0' : strstr(text, want) == NULL) {
         fail_msg("it says '%s', not '%s'", text, want);
     }
@@ -82,18 +82,19 @@ static void a_link_leads_where_it_leads(void **unused)
 {
     (void)unused;
     make("echo a >$V/a; echo b >$H/b; ln -s $V/a $H/to-a; ln -s $H/b $V/to-b; ln -s $H/none $V/to-none");
-    look(DOMAIN(DISK("raw", "$V/a")));
-    says(found.own, "");
-    says(found.lacks, "");
+    check_dependencies(DOMAIN(DISK("raw", "$V/a")));
+    assert_mentions(found.own, "");
+    assert_mentions(found.lacks, "");
     assert_int_equal(found.files, 0);
-    look(DOMAIN(DISK("raw", "$H/to-a")));
-    says(found.own, "");
-    look(DOMAIN(DISK("raw", "$V/to-b")));
-    says(found.own, "the VM's disk '$H/b'");
+    check_dependencies(DOMAIN(DISK("raw", "$H/to-a")));
+    assert_mentions(found.own, "");
+    check_dependencies(DOMAIN(DISK("raw", "$V/to-b")));
+    assert_mentions(found.own, "the VM's disk '$H/b'");
     assert_int_not_equal(found.files, 0);
-    look(DOMAIN(DISK("raw", "$V/to-none")));
-    says(found.own, "");
-    says(found.lacks, "the VM's disk '$V/to-none' is a symbolic link to '$H/none', which does not exist");
+    check_dependencies(DOMAIN(DISK("raw", "$V/to-none")));
+    assert_mentions(found.own, "");
+    assert_mentions(found.lacks,
+                    "the VM's disk '$V/to-none' is a symbolic link to '$H/none', which does not exist");
 }
 
 static void a_chain_is_followed_to_its_end(void **unused)
@@ -102,28 +103,28 @@ static void a_chain_is_followed_to_its_end(void **unused)
     make("qemu-img create -q -f qcow2 $H/base 1M; qemu-img create -q -f qcow2 -b $H/base -F qcow2 $V/mid;"
          "qemu-img create -q -f qcow2 -b mid -F qcow2 $V/top; qemu-img create -q -f qcow2 $V/alone 1M;"
          "qemu-img create -q -f qcow2 -b $V/alone -F qcow2 $V/over");
-    look(DOMAIN(DISK("qcow2", "$V/over")));
-    says(found.own, "");
-    look(DOMAIN(DISK("qcow2", "$V/top")));
-    says(found.own, "the VM's disk '$H/base'");
-    look(DOMAIN(DISK("raw", "$V/top"))); /* its content is the guest's */
-    says(found.own, "");
+    check_dependencies(DOMAIN(DISK("qcow2", "$V/over")));
+    assert_mentions(found.own, "");
+    check_dependencies(DOMAIN(DISK("qcow2", "$V/top")));
+    assert_mentions(found.own, "the VM's disk '$H/base'");
+    check_dependencies(DOMAIN(DISK("raw", "$V/top"))); /* its content is the guest's */
+    assert_mentions(found.own, "");
     make("rm $V/mid");
-    look(DOMAIN(DISK("qcow2", "$V/top")));
-    says(found.lacks, "the VM's disk '$V/mid' does not exist");
+    check_dependencies(DOMAIN(DISK("qcow2", "$V/top")));
+    assert_mentions(found.lacks, "the VM's disk '$V/mid' does not exist");
     /* The data lie in another file. */
     make("qemu-img create -q -f qcow2 -o data_file=$H/data,data_file_raw=on $V/meta 1M");
-    look(DOMAIN(DISK("qcow2", "$V/meta")));
-    says(found.own, "the VM's disk '$H/data'");
+    check_dependencies(DOMAIN(DISK("qcow2", "$V/meta")));
+    assert_mentions(found.own, "the VM's disk '$H/data'");
     /* A name that is no file is no matter of the host. */
     make("qemu-img create -q -u -f qcow2 -b nbd://server:10809/a -F raw $V/net 1M");
-    look(DOMAIN(DISK("qcow2", "$V/net")));
-    says(found.own, "");
-    says(found.lacks, "");
+    check_dependencies(DOMAIN(DISK("qcow2", "$V/net")));
+    assert_mentions(found.own, "");
+    assert_mentions(found.lacks, "");
     make("qemu-img create -q -u -f qcow2 -b 'json:{\"driver\":\"qcow2\",\"file\":{\"driver\":\"file\","
          "\"filename\":\"'$H/base'\"}}' -F qcow2 $V/json 1M");
-    look(DOMAIN(DISK("qcow2", "$V/json")));
-    says(found.own, "the VM's disk '$H/base'");
+    check_dependencies(DOMAIN(DISK("qcow2", "$V/json")));
+    assert_mentions(found.own, "the VM's disk '$H/base'");
 }
 
 /* The same file on two hosts is the same; another one of that name is not. */
@@ -134,57 +135,57 @@ static void two_files_of_one_name_are_told_apart(void **unused)
 
     (void)unused;
     make("echo one >$H/vmlinuz");
-    look(xml);
-    says(found.own, "the VM's kernel '$H/vmlinuz'");
+    check_dependencies(xml);
+    assert_mentions(found.own, "the VM's kernel '$H/vmlinuz'");
     first = found.files;
     make("cp $H/vmlinuz $H/x; mv $H/x $H/vmlinuz"); /* another host's copy */
-    look(xml);
+    check_dependencies(xml);
     assert_int_equal(found.files, first);
     make("echo two >$H/vmlinuz");
-    look(xml);
+    check_dependencies(xml);
     assert_int_not_equal(found.files, first);
     /* What the guest writes to is one host's, whatever is in it. */
     make("echo same >$H/d");
-    look(DOMAIN(DISK("raw", "$H/d")));
+    check_dependencies(DOMAIN(DISK("raw", "$H/d")));
     first = found.files;
     make("cp $H/d $H/x; mv $H/x $H/d");
-    look(DOMAIN(DISK("raw", "$H/d")));
+    check_dependencies(DOMAIN(DISK("raw", "$H/d")));
     assert_int_not_equal(found.files, first);
 }
 
 static void a_drive_may_be_empty(void **unused)
 {
     (void)unused;
-    look(DOMAIN(
+    check_dependencies(DOMAIN(
         "<disk type='file' device='cdrom'><source file='$H/no.iso' startupPolicy='optional'/></disk>"));
-    says(found.lacks, "");
-    look(DOMAIN("<disk type='file' device='cdrom'><source file='$H/no.iso'/></disk>"));
-    says(found.lacks, "the VM's CD image '$H/no.iso' does not exist");
+    assert_mentions(found.lacks, "");
+    check_dependencies(DOMAIN("<disk type='file' device='cdrom'><source file='$H/no.iso'/></disk>"));
+    assert_mentions(found.lacks, "the VM's CD image '$H/no.iso' does not exist");
 }
 
 static void what_is_missing_is_named(void **unused)
 {
     (void)unused;
     make("mkdir $H/share");
-    look(DOMAIN("<filesystem type='mount'><source dir='$H/share'/></filesystem>"));
-    says(found.lacks, "");
-    look(DOMAIN("<filesystem type='mount'><source dir='$H/none'/></filesystem>"));
-    says(found.lacks, "the VM's shared directory '$H/none' does not exist");
-    look(DOMAIN("<interface type='bridge'><source bridge='br-none'/></interface>"));
-    says(found.lacks, "the VM's bridge 'br-none' does not exist");
-    look(DOMAIN("<interface type='direct'><source dev='lo'/></interface>"));
-    says(found.lacks, "");
-    look(DOMAIN("<graphics type='vnc' listen='192.0.2.1'/>"));
-    says(found.lacks, "the VM's display listen address '192.0.2.1' is not an address of the host");
-    look(DOMAIN(
+    check_dependencies(DOMAIN("<filesystem type='mount'><source dir='$H/share'/></filesystem>"));
+    assert_mentions(found.lacks, "");
+    check_dependencies(DOMAIN("<filesystem type='mount'><source dir='$H/none'/></filesystem>"));
+    assert_mentions(found.lacks, "the VM's shared directory '$H/none' does not exist");
+    check_dependencies(DOMAIN("<interface type='bridge'><source bridge='br-none'/></interface>"));
+    assert_mentions(found.lacks, "the VM's bridge 'br-none' does not exist");
+    check_dependencies(DOMAIN("<interface type='direct'><source dev='lo'/></interface>"));
+    assert_mentions(found.lacks, "");
+    check_dependencies(DOMAIN("<graphics type='vnc' listen='192.0.2.1'/>"));
+    assert_mentions(found.lacks, "the VM's display listen address '192.0.2.1' is not an address of the host");
+    check_dependencies(DOMAIN(
         "<hostdev type='pci'><source><address domain='0' bus='0xff' slot='0x1f' function='7'/></source>"
         "</hostdev>"));
-    says(found.lacks, "the VM's PCI device '0000:ff:1f.7' does not exist");
-    look(
+    assert_mentions(found.lacks, "the VM's PCI device '0000:ff:1f.7' does not exist");
+    check_dependencies(
         DOMAIN("<hostdev type='usb'><source><vendor id='0xdead'/><product id='0xbeef'/></source></hostdev>"));
-    says(found.lacks, "the VM's USB device 'dead:beef' is not plugged in");
-    look(DOMAIN("<serial type='file'><source path='$H/none/log'/></serial>"));
-    says(found.lacks, "the VM's serial port file '$H/none/log' has no parent directory");
+    assert_mentions(found.lacks, "the VM's USB device 'dead:beef' is not plugged in");
+    check_dependencies(DOMAIN("<serial type='file'><source path='$H/none/log'/></serial>"));
+    assert_mentions(found.lacks, "the VM's serial port file '$H/none/log' has no parent directory");
 }
 
 static void a_volume_has_many_names(void **unused)
@@ -194,18 +195,19 @@ static void a_volume_has_many_names(void **unused)
                                  "3 1 0:9 /export/images /v/images rw - nfs server:/export rw\n"
                                  "4 3 8:2 / /v/images/cache rw - ext4 /dev/sdb rw\n";
     char place[PATH_MAX];
-    struct shared s;
+    struct mount_table s;
 
     (void)unused;
-    assert_int_equal(shared_parse(&s, mounts, "/v"), RC_OK);
-    assert_true(shared_has(&s, "/v/images/a", place));
-    assert_true(shared_has(&s, "/srv/nfs vol1/images/a/b", place)); /* by the volume's source */
-    assert_false(shared_has(&s, "/srv/nfs vol1/other/a", NULL));
-    assert_false(shared_has(&s, "/srv/nfs vol1/images2/a", NULL));
-    assert_false(shared_has(&s, "/v/images/cache/a", NULL)); /* a host's own disk lies over that folder */
-    assert_false(shared_has(&s, "/v/other/a", NULL));
-    assert_false(shared_has(&s, "/etc/passwd", NULL));
-    shared_fini(&s);
+    assert_int_equal(mount_table_parse(&s, mounts, "/v"), RC_OK);
+    assert_true(mount_table_on_volume(&s, "/v/images/a", place));
+    assert_true(mount_table_on_volume(&s, "/srv/nfs vol1/images/a/b", place)); /* by the volume's source */
+    assert_false(mount_table_on_volume(&s, "/srv/nfs vol1/other/a", NULL));
+    assert_false(mount_table_on_volume(&s, "/srv/nfs vol1/images2/a", NULL));
+    assert_false(
+        mount_table_on_volume(&s, "/v/images/cache/a", NULL)); /* a host's own disk lies over that folder */
+    assert_false(mount_table_on_volume(&s, "/v/other/a", NULL));
+    assert_false(mount_table_on_volume(&s, "/etc/passwd", NULL));
+    mount_table_fini(&s);
 }
 
 #define QEMU_ARGS(option, value)                                                                             \
@@ -216,21 +218,22 @@ static void a_volume_has_many_names(void **unused)
 static void firmware_data_files_must_exist(void **unused)
 {
     (void)unused;
-    look("<domain><sysinfo type='smbios'/><sysinfo type='fwcfg'><entry name='opt/a'>text</entry>"
-         "<entry name='opt/com.coreos/config' file='$H/worker.ign'/></sysinfo></domain>");
-    says(found.lacks, "the VM's fw_cfg file '$H/worker.ign' does not exist; copy it to this host");
-    look(QEMU_ARGS("-fw_cfg", "name=opt/org.flatcar-linux/config,file=$H/a,,b.ign"));
-    says(found.lacks, "the VM's fw_cfg file '$H/a,b.ign' does not exist");
-    look(QEMU_ARGS("--acpitable", "file=$H/slic.bin"));
-    says(found.lacks, "the VM's ACPI table '$H/slic.bin' does not exist");
-    look(QEMU_ARGS("-fw_cfg", "name=opt/x,string=a,,file=/none"));
-    says(found.lacks, "");
+    check_dependencies(
+        "<domain><sysinfo type='smbios'/><sysinfo type='fwcfg'><entry name='opt/a'>text</entry>"
+        "<entry name='opt/com.coreos/config' file='$H/worker.ign'/></sysinfo></domain>");
+    assert_mentions(found.lacks, "the VM's fw_cfg file '$H/worker.ign' does not exist; copy it to this host");
+    check_dependencies(QEMU_ARGS("-fw_cfg", "name=opt/org.flatcar-linux/config,file=$H/a,,b.ign"));
+    assert_mentions(found.lacks, "the VM's fw_cfg file '$H/a,b.ign' does not exist");
+    check_dependencies(QEMU_ARGS("--acpitable", "file=$H/slic.bin"));
+    assert_mentions(found.lacks, "the VM's ACPI table '$H/slic.bin' does not exist");
+    check_dependencies(QEMU_ARGS("-fw_cfg", "name=opt/x,string=a,,file=/none"));
+    assert_mentions(found.lacks, "");
     make("echo {} >$H/worker.ign");
-    look(QEMU_ARGS("-fw_cfg", "opt/x,file=$H/worker.ign"));
-    says(found.lacks, "");
+    check_dependencies(QEMU_ARGS("-fw_cfg", "opt/x,file=$H/worker.ign"));
+    assert_mentions(found.lacks, "");
     assert_int_equal(found.files, 0); /* as an older node reports it */
-    look(QEMU_ARGS("-drive", "file=$H/worker.ign,format=raw,readonly=on"));
-    says(found.lacks, "");
+    check_dependencies(QEMU_ARGS("-drive", "file=$H/worker.ign,format=raw,readonly=on"));
+    assert_mentions(found.lacks, "");
     assert_int_equal(found.files, 0);
 }
 

@@ -49,12 +49,12 @@ static void a_host_knows_its_ceph_cluster(void **unused)
     const char *at = text;
 
     (void)unused;
-    assert_false(ceph_cluster(conf, text, sizeof text));
+    assert_false(ceph_cluster_id(conf, text, sizeof text));
     make(
         "printf '[global]\\n# fsid = x\\n\\tfsid = 0d3c-1 \\r\\n"
         "mon host = [v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0] 10.0.0.2, mon3:6790 [2001:db8::1]:6789 # all\\n' "
         ">$D/ceph.conf");
-    assert_true(ceph_cluster(conf, text, sizeof text));
+    assert_true(ceph_cluster_id(conf, text, sizeof text));
     assert_string_equal(text, "0d3c-1");
     assert_true(ceph_monitors(conf, text, sizeof text));
     for (size_t i = 0; i < sizeof monitors / sizeof *monitors; i++) {
@@ -64,7 +64,7 @@ static void a_host_knows_its_ceph_cluster(void **unused)
     }
     assert_false(ceph_monitor_next(&at, host, port));
     make("printf 'mon_host=10.0.0.2\\n' >$D/ceph.conf");
-    assert_true(ceph_cluster(conf, text, sizeof text));
+    assert_true(ceph_cluster_id(conf, text, sizeof text));
     assert_string_equal(text, "10.0.0.2");
 }
 
@@ -104,17 +104,17 @@ static void a_server_answers_or_the_reason_is_told(void **unused)
     pid_t pid = serve("NBDMAGICIHAVEOPT", port);
 
     (void)unused;
-    assert_true(server_answers("127.0.0.1", port, "NBDMAGIC", 5000, why));
-    assert_true(server_answers("127.0.0.1", port, NULL, 5000, why));
+    assert_true(server_responds("127.0.0.1", port, "NBDMAGIC", 5000, why));
+    assert_true(server_responds("127.0.0.1", port, NULL, 5000, why));
     end(pid);
-    assert_false(server_answers("127.0.0.1", port, "NBDMAGIC", 5000, why));
+    assert_false(server_responds("127.0.0.1", port, "NBDMAGIC", 5000, why));
     assert_string_equal(why, "Connection refused");
     pid = serve("220 smtp", port);
-    assert_false(server_answers("127.0.0.1", port, "NBDMAGIC", 5000, why));
+    assert_false(server_responds("127.0.0.1", port, "NBDMAGIC", 5000, why));
     assert_string_equal(why, "the server at that address uses a different protocol");
     end(pid);
     pid = serve("", port);
-    assert_false(server_answers("127.0.0.1", port, "NBDMAGIC", 100, why));
+    assert_false(server_responds("127.0.0.1", port, "NBDMAGIC", 100, why));
     assert_string_equal(
         why, "the server accepted the connection but sent no greeting; it may have reached its client limit");
     end(pid);

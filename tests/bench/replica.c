@@ -34,11 +34,11 @@
 
 /* ---- the other site ---- */
 
-static struct sent there;
+static struct replica_state there;
 static uint64_t stored;
 static struct block_sum sums[2 * GIB / DELTA_BLOCK];
 
-int send_state(struct sender *s, struct sent *out, struct err *e)
+int send_state(struct sender *s, struct replica_state *out, struct err *e)
 {
     (void)s;
     (void)e;
@@ -53,7 +53,7 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
     (void)progress;
     (void)ctx;
     (void)e;
-    there = (struct sent){.there = true, .newest = head->last ? head->point : there.newest};
+    there = (struct replica_state){.there = true, .newest = head->last ? head->point : there.newest};
     there.coming = head->last ? 0 : head->point;
     stored += (uint64_t)lseek(fd, 0, SEEK_END);
     return RC_OK;
@@ -139,10 +139,10 @@ static void print(const char *what, const struct cost *cost, size_t n)
 
 /* ---- cycles ---- */
 
-static struct cost cycle(const struct machine *m, struct sent *state)
+static struct cost cycle(const struct machine *m, struct replica_state *state)
 {
     struct cycle *c = calloc(1, sizeof *c);
-    struct cycle_news news = {.may_copy = true};
+    struct cycle_status news = {.may_copy = true};
     struct cost cost = {now_ms(), own_cpu_ms(), cpu_ms(m->pid)};
     struct err e = ERR_INIT;
     struct monitor monitor;
@@ -156,7 +156,7 @@ static struct cost cycle(const struct machine *m, struct sent *state)
     c->large = CYCLE_LARGE;
     assert_int_equal(spool_open(&c->spool, m->folder, "a-vm", NULL), RC_OK);
     machine_source(m, &source, &monitor, c->spool.folder);
-    if (cycle_turn(c, &e) != RC_OK) {
+    if (cycle_run_opened(c, &e) != RC_OK) {
         fail_msg("%s", e.msg);
     }
     (void)close(monitor.fd);
@@ -181,7 +181,7 @@ static void make_noise(const char *path, const char *size)
 static void run_cycles(size_t vms, size_t rounds)
 {
     struct machine *vm = calloc(vms, sizeof *vm);
-    struct sent *state = calloc(vms, sizeof *state);
+    struct replica_state *state = calloc(vms, sizeof *state);
     struct cost *cost = calloc(vms * rounds, sizeof *cost);
     char noise[] = "/tmp/noise.XXXXXX", command[100];
     double begin;
@@ -221,7 +221,7 @@ static void run_cycles(size_t vms, size_t rounds)
 #define WRITES 2000 /* with cycles, and as many without */
 #define TURNS  10   /* … in which they are made */
 
-static _Noreturn void cycles_each_second(const struct machine *m, struct sent *state)
+static _Noreturn void cycles_each_second(const struct machine *m, struct replica_state *state)
 {
     for (;;) {
         (void)cycle(m, state);
@@ -244,7 +244,8 @@ static double write_ms(struct machine *vm, unsigned number)
 static void run_writes(void)
 {
     static double took[2][WRITES];
-    struct sent *state = mmap(NULL, sizeof *state, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    struct replica_state *state =
+        mmap(NULL, sizeof *state, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     struct machine vm;
 
     assert_true(state != MAP_FAILED);
@@ -292,7 +293,7 @@ static void remember(const struct machine *m)
 
 static void run_compare(void)
 {
-    struct sent state = {.there = true, .newest = 1};
+    struct replica_state state = {.there = true, .newest = 1};
     struct machine vm;
     struct cost cost[5];
     char path[200];
@@ -320,7 +321,7 @@ static void run_domain(const char *uuid, const char *volume)
     (void)snprintf(vm.uuid, sizeof vm.uuid, "%s", uuid);
     (void)snprintf(vm.folder, sizeof vm.folder, "%s", volume);
     for (int i = 0; i < 3; i++) {
-        struct cycle_news news = {.may_copy = true};
+        struct cycle_status news = {.may_copy = true};
         struct err e = ERR_INIT;
         double begin = now_ms(), cpu = own_cpu_ms();
         int rc = cycle_run(&to, &news, &e);

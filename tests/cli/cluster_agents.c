@@ -170,7 +170,7 @@ static void feature_action(const struct agent *a, GString *out)
     }
     g = guest_of(a->uuid);
     if (strcmp(a->action, "start") == 0) {
-        machine_of(d.tree, g->machine);
+        machine_type_of(d.tree, g->machine);
         if (machine_is_alias(g->machine)) {
             (void)machine_newest(&d, machine_alias(g->machine), &offered, 1, g->machine);
         }

@@ -46,7 +46,7 @@ void judged_init(struct judged *j, const char *hosts, const char *status,
     j->in.volumes = json_object_get(out_get(j->in.status, "volumes"));
     j->in.networks = json_object_get(out_get(j->in.status, "networks"));
     findings_init(&j->f);
-    findings_topic(&j->f, "test", "Test");
+    findings_begin_topic(&j->f, "test", "Test");
     fn(&j->in, &j->f);
 }
 
@@ -69,7 +69,7 @@ void judged_fini(struct judged *j)
     findings_fini(&j->f);
 }
 
-static bool is(struct json_object *o, const char *key, const char *text)
+static bool member_equals(struct json_object *o, const char *key, const char *text)
 {
     return text == NULL ? out_is_null(o, key) : !out_is_null(o, key) && strcmp(out_text(o, key), text) == 0;
 }
@@ -83,7 +83,8 @@ static const char *find(const struct judged *j, enum verdict verdict, const char
         for (size_t k = 0; k < out_length(tests); k++) {
             struct json_object *t = json_object_array_get_idx(tests, k);
 
-            if (is(t, "result", verdict_word(verdict)) && is(t, "host", host) && is(t, "test", test)) {
+            if (member_equals(t, "result", verdict_word(verdict)) && member_equals(t, "host", host) &&
+                member_equals(t, "test", test)) {
                 return out_text(t, member);
             }
         }

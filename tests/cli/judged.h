@@ -15,7 +15,7 @@ struct judged {
 /*
  * hosts: {"node1": {"system": {…}}, "node2": {…}…}, the facts of each, and what it has `probed`; also with '
  * for ". status: that of the cluster, with the inspection's "fences", "plans" and "models" in it, or NULL.
- * fn: one topic's, or judge() itself. The caller ends it with judged_fini().
+ * fn: one topic's, or judge_all_topics() itself. The caller ends it with judged_fini().
  */
 void judged_init(struct judged *j, const char *hosts, const char *status,
                  void (*fn)(const struct inspection *in, struct findings *f));

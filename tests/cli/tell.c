@@ -13,7 +13,7 @@
 
 #define BEGIN_S 1767225600 /* a scenario's time begins at 0 */
 
-static void add(struct json_object *e, const char *key, const char *text)
+static void put_text_or_null(struct json_object *e, const char *key, const char *text)
 {
     (void)json_object_object_add(e, key, text[0] != '\0' ? json_object_new_string(text) : NULL);
 }
@@ -34,7 +34,7 @@ static struct json_object *event(char *line)
             (void)snprintf(text + len, sizeof text - len, ".%03lldZ", ms % 1000);
             value = text;
         }
-        add(e, keys[i], value != NULL ? value : "");
+        put_text_or_null(e, keys[i], value != NULL ? value : "");
     }
     return e;
 }
@@ -55,7 +55,7 @@ int main(int argc, char **argv)
 
         line[strcspn(line, "\n")] = '\0';
         e = event(line);
-        recoveries_row(r, e);
+        recoveries_add_row(r, e);
         json_object_put(e);
     }
     fclose(f);

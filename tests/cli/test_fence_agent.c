@@ -24,7 +24,7 @@ static const char metadata[] =
 
 static void reads_what_an_agent_says(void **state)
 {
-    struct json_object *agent = fence_agent_read(metadata), *list = out_get(agent, "parameters");
+    struct json_object *agent = fence_agent_parse(metadata), *list = out_get(agent, "parameters");
 
     (void)state;
     assert_string_equal(out_text(agent, "summary"), "Fence agent for HP iLO");
@@ -33,18 +33,18 @@ static void reads_what_an_agent_says(void **state)
     assert_string_equal(out_text(json_object_array_get_idx(list, 1), "replaces"), "ipaddr");
     assert_string_equal(out_join(out_get(json_object_array_get_idx(list, 6), "choices")), "onoff, cycle");
     json_object_put(agent);
-    assert_null(fence_agent_read("no document"));
-    assert_null(fence_agent_read("<resource-agent/>"));
+    assert_null(fence_agent_parse("no document"));
+    assert_null(fence_agent_parse("<resource-agent/>"));
 }
 
 static bool is_wrong; /* and not only odd */
 
 /* Of one KEY=VALUE, beside an address where it is none: what is said first, or "". */
-static const char *said(const char *key, const char *value, unsigned n)
+static const char *check_parameter(const char *key, const char *value, unsigned n)
 {
     static struct errs wrong, odd;
     const struct errs *all;
-    struct json_object *agent = fence_agent_read(metadata), *pairs = client_args(key, value, NULL);
+    struct json_object *agent = fence_agent_parse(metadata), *pairs = client_args(key, value, NULL);
 
     wrong = odd = (struct errs){0};
     if (n == 1) {
@@ -61,28 +61,30 @@ static const char *said(const char *key, const char *value, unsigned n)
 static void takes_right_parameters(void **state)
 {
     (void)state;
-    assert_string_equal(said("ssl", "1", 1), "");
-    assert_string_equal(said("ssl.node1", "Yes", 1), "");
-    assert_string_equal(said("delay", "5", 1), "");
-    assert_string_equal(said("method", "cycle", 1), "");
-    assert_string_equal(said("password", "", 1), "");
-    assert_string_equal(said("ip.node1", "10.0.0.1", 0), "");
-    assert_string_equal(said("ipaddr", "10.0.0.1", 0), ""); /* its older name */
+    assert_string_equal(check_parameter("ssl", "1", 1), "");
+    assert_string_equal(check_parameter("ssl.node1", "Yes", 1), "");
+    assert_string_equal(check_parameter("delay", "5", 1), "");
+    assert_string_equal(check_parameter("method", "cycle", 1), "");
+    assert_string_equal(check_parameter("password", "", 1), "");
+    assert_string_equal(check_parameter("ip.node1", "10.0.0.1", 0), "");
+    assert_string_equal(check_parameter("ipaddr", "10.0.0.1", 0), ""); /* its older name */
 }
 
 static void refuses_wrong_ones(void **state)
 {
     (void)state;
-    assert_string_equal(said("pasword", "x", 1), "did you mean 'password'?");
+    assert_string_equal(check_parameter("pasword", "x", 1), "did you mean 'password'?");
     assert_true(is_wrong);
-    assert_string_equal(said("colour.node1", "red", 1),
+    assert_string_equal(check_parameter("colour.node1", "red", 1),
                         "list the agent's parameters: clusterctl fence describe fence_ilo");
     assert_false(is_wrong); /* the released version took it */
-    assert_string_equal(said("ssl", "perhaps", 1), "parameter ssl must be 1 or 0");
-    assert_string_equal(said("delay", "5s", 1), "parameter delay must be a whole number of seconds");
-    assert_string_equal(said("method.node1", "bike", 1),
+    assert_string_equal(check_parameter("ssl", "perhaps", 1), "parameter ssl must be 1 or 0");
+    assert_string_equal(check_parameter("delay", "5s", 1),
+                        "parameter delay must be a whole number of seconds");
+    assert_string_equal(check_parameter("method.node1", "bike", 1),
                         "parameter method.node1 must be one of: onoff, cycle");
-    assert_string_equal(said("password", "x", 0), "agent fence_ilo requires the parameter ip: its address");
+    assert_string_equal(check_parameter("password", "x", 0),
+                        "agent fence_ilo requires the parameter ip: its address");
     assert_false(is_wrong);
 }
 

@@ -14,7 +14,7 @@ static void test_a_topic_that_hangs_is_named(void **state)
     struct judged j;
 
     (void)state;
-    judged_init(&j, "{'node1': {'system': {'error': 'it did not answer in time'}}}", NULL, judge);
+    judged_init(&j, "{'node1': {'system': {'error': 'it did not answer in time'}}}", NULL, judge_all_topics);
     assert_string_equal(judged_seen(&j, FAILED, "node1", "system"), "it did not answer in time");
     judged_fini(&j);
 }

@@ -46,7 +46,7 @@ static void judge_all(void)
                                               .probed = out_get(o, "probed")};
     }
     findings_init(&f);
-    judge(&in, &f);
+    judge_all_topics(&in, &f);
     judged += f.count[FAILED] > 0;
     findings_fini(&f);
 }

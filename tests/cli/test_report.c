@@ -48,7 +48,7 @@ static void make_good(struct validation *v)
 {
     begin(v);
     for (unsigned i = 0; i < TOPICS; i++) {
-        findings_topic(&v->findings, topics[i][0], topics[i][1]);
+        findings_begin_topic(&v->findings, topics[i][0], topics[i][1]);
         for (unsigned k = 0; k < 3; k++) {
             findings_add(&v->findings, PASSED, names[k], "test", NULL, "as it should be, value %u", k / 2);
         }
@@ -66,7 +66,7 @@ static void make_bad(struct validation *v)
     v->in.host[2].host = "no\x01"
                          "de\xff"; /* as an operator may type it */
     for (unsigned i = 0; i < TOPICS; i++) {
-        findings_topic(&v->findings, topics[i][0], topics[i][1]);
+        findings_begin_topic(&v->findings, topics[i][0], topics[i][1]);
         findings_add(&v->findings, FAILED, names[i % 3], "one", "apt install <it> && reboot",
                      "this host alone: %s", "<script>alert(1)</script>");
         for (unsigned k = 0; k < 3; k++) {
@@ -88,7 +88,7 @@ static char *page_of(const struct validation *v, const char *name)
     FILE *f;
 
     (void)snprintf(path, sizeof path, "%s/%s.html", folder != NULL ? folder : ".", name);
-    assert_int_equal(report_write(&c, document, path), 0);
+    assert_int_equal(report_write_html(&c, document, path), 0);
     f = fopen(path, "re");
     assert_non_null(f);
     assert_true(fread(text, 1, PAGE_MAX - 1, f) > 0);
@@ -154,9 +154,9 @@ static void test_the_page_shows_titles_and_the_document_keeps_ids(void **state)
 
     (void)state;
     begin(&v);
-    findings_topic(&v.findings, "libvirt", "libvirt and QEMU");
+    findings_begin_topic(&v.findings, "libvirt", "libvirt and QEMU");
     findings_add(&v.findings, WARNING, "node1", "ports of moves", NULL, "seen");
-    findings_topic(&v.findings, "volumes", "Storage");
+    findings_begin_topic(&v.findings, "volumes", "Storage");
     findings_add(&v.findings, PASSED, NULL, "hook", NULL, "a volume with the name of a libvirt test");
     findings_add(&v.findings, PASSED, NULL, "some id", NULL, "seen");
     findings_title(&v.findings, "some title");
@@ -181,7 +181,7 @@ static void test_a_page_without_a_place_is_an_error(void **state)
     (void)state;
     make_good(&v);
     document = report_document(&v);
-    assert_int_equal(report_write(&c, document, "/nowhere/report.html"), RC_IO);
+    assert_int_equal(report_write_html(&c, document, "/nowhere/report.html"), RC_IO);
     json_object_put(document);
     validate_fini(&v);
 }

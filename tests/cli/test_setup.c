@@ -23,7 +23,7 @@ static struct errs all;
 #define TWO         NODE("node1", "1") ", " NODE("node2", "2")
 
 /* A host node1 to node4 with the address 10.0.0.1N, libvirt's own bridge, and whatever else it says. */
-static void is(unsigned i, const char *more)
+static void add_host(unsigned i, const char *more)
 {
     static const char *const names[HOSTS] = {"node1", "node2", "node3", "node4"};
     char text[2048];
@@ -46,7 +46,7 @@ static int decide(unsigned hosts, const char *networks)
     return setup_decide("prod", networks, &in, 0, &plan, &all);
 }
 
-static int forget(void **unused)
+static int free_fixture(void **unused)
 {
     (void)unused;
     for (unsigned i = 0; i < HOSTS; i++) {
@@ -61,13 +61,13 @@ static void bare_hosts_become_a_cluster(void **unused)
     struct buf b = BUF_INIT;
 
     (void)unused;
-    is(0, SAMPLE);
-    is(1, NO_CONF);
+    add_host(0, SAMPLE);
+    add_host(1, NO_CONF);
     assert_int_equal(decide(2, NULL), 0);
     assert_false(plan.exists || plan.has_ca || plan.node[1].member);
     assert_int_equal(plan.links, 1);
     assert_string_equal(plan.node[1].address[0], "10.0.0.12");
-    setup_conf(&plan, &b);
+    setup_corosync_conf(&plan, &b);
     buf_u8(&b, '\0');
     assert_non_null(strstr((char *)b.data, "cluster_name: prod\n"));
     assert_non_null(strstr((char *)b.data, "    name: node2\n    nodeid: 2\n    ring0_addr: 10.0.0.12\n"));
@@ -76,7 +76,7 @@ static void bare_hosts_become_a_cluster(void **unused)
 
     plan.links = 2; /* a dead link is given up before the token is lost */
     buf_reset(&b);
-    setup_conf(&plan, &b);
+    setup_corosync_conf(&plan, &b);
     buf_u8(&b, '\0');
     assert_non_null(strstr((char *)b.data, "knet_ping_timeout: 400\n"));
     assert_null(strstr((char *)b.data, "knet_ping_timeout: 2000\n"));
@@ -169,15 +169,15 @@ static void measure(unsigned received, unsigned full_received)
                    "{'address': '10.9.0.12', 'sent': 40, 'received': 20, 'median_us': 90000, 'mtu': 600}]}",
                    received, full_received);
     host[0].probed = json_tokener_parse(text);
-    setup_measure(&plan, &in);
+    setup_measure_network(&plan, &in);
     json_object_put(host[0].probed);
 }
 
 static void only_the_cluster_links_are_measured(void **unused)
 {
     (void)unused;
-    is(0, NO_CONF);
-    is(1, NO_CONF);
+    add_host(0, NO_CONF);
+    add_host(1, NO_CONF);
     assert_int_equal(decide(2, NULL), 0);
     measure(39, 5);
     assert_int_equal(plan.network.round_trip_us, 300);
@@ -193,9 +193,10 @@ static void only_the_cluster_links_are_measured(void **unused)
 static void an_interrupted_setup_goes_on(void **unused)
 {
     (void)unused;
-    is(0, CONF("prod",
-               TWO) ", \"key\": \"aa\", \"ca\": \"bb\", \"ca_cluster\": \"prod\", \"certificate\": true");
-    is(1, SAMPLE ", \"key\": \"of the package\"");
+    add_host(0,
+             CONF("prod",
+                  TWO) ", \"key\": \"aa\", \"ca\": \"bb\", \"ca_cluster\": \"prod\", \"certificate\": true");
+    add_host(1, SAMPLE ", \"key\": \"of the package\"");
     assert_int_equal(decide(2, NULL), 0);
     assert_true(plan.exists && plan.has_ca && plan.node[0].member && plan.node[0].certified);
     assert_false(plan.node[1].member || plan.node[1].certified);
@@ -211,22 +212,22 @@ static void an_interrupted_setup_goes_on(void **unused)
 static void an_authority_is_renewed_where_all_have_the_same(void **unused)
 {
     (void)unused;
-    is(0, OF_CA("bb"));
-    is(1, OF_CA("bb"));
+    add_host(0, OF_CA("bb"));
+    add_host(1, OF_CA("bb"));
     assert_int_equal(decide(2, NULL), 0);
     assert_false(plan.two);
-    assert_true(setup_renew(&plan));
+    assert_true(setup_renew_ca(&plan));
     assert_false(plan.has_ca || plan.node[0].certified || plan.node[1].certified);
-    is(0, OF_CA("cc") ", \"other_ca\": true");
+    add_host(0, OF_CA("cc") ", \"other_ca\": true");
     assert_int_equal(decide(2, NULL), 0);
-    assert_false(setup_renew(&plan));
+    assert_false(setup_renew_ca(&plan));
     assert_true(plan.two && plan.has_ca && plan.node[0].certified && !plan.node[1].certified);
 }
 
 static void an_authority_of_an_earlier_cluster_is_not_used(void **unused)
 {
     (void)unused;
-    is(0, NO_CONF ", \"ca\": \"bb\", \"ca_cluster\": \"old\", \"certificate\": true");
+    add_host(0, NO_CONF ", \"ca\": \"bb\", \"ca_cluster\": \"old\", \"certificate\": true");
     assert_int_equal(decide(1, NULL), 0);
     assert_false(plan.has_ca || plan.node[0].certified);
 }
@@ -234,16 +235,16 @@ static void an_authority_of_an_earlier_cluster_is_not_used(void **unused)
 static void a_host_of_another_cluster_is_refused(void **unused)
 {
     (void)unused;
-    is(0, NO_CONF);
-    is(1, CONF("other", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
-    is(2, ", \"journal\": \"22\"");
+    add_host(0, NO_CONF);
+    add_host(1, CONF("other", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
+    add_host(2, ", \"journal\": \"22\"");
     assert_int_equal(decide(3, NULL), RC_REFUSED);
     assert_int_equal(all.n, 2); /* all at once */
     assert_non_null(strstr(all.v[0].msg, "node2 already belongs to cluster 'other'"));
     assert_non_null(strstr(all.v[0].hint, "node remove"));
     assert_non_null(
         strstr(all.v[1].msg, "node3 still holds the journal (stored cluster state) of another cluster"));
-    is(1, CONF("other", TWO) ", \"key\": \"aa\"");
+    add_host(1, CONF("other", TWO) ", \"key\": \"aa\"");
     assert_int_equal(decide(2, NULL), RC_REFUSED);
     assert_non_null(strstr(all.v[0].hint, "unfinished setup"));
 }
@@ -251,11 +252,11 @@ static void a_host_of_another_cluster_is_refused(void **unused)
 static void a_cluster_of_the_same_name_is_another_one(void **unused)
 {
     (void)unused;
-    is(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
-    is(1, CONF("prod", TWO) ", \"key\": \"bb\", \"journal\": \"22\"");
+    add_host(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
+    add_host(1, CONF("prod", TWO) ", \"key\": \"bb\", \"journal\": \"22\"");
     assert_int_equal(decide(2, NULL), RC_REFUSED);
     assert_non_null(strstr(all.v[0].msg, "its corosync key differs"));
-    is(0, NO_CONF);
+    add_host(0, NO_CONF);
     assert_int_equal(decide(2, NULL), RC_REFUSED); /* its key is there, not here */
     assert_non_null(strstr(all.v[0].msg, "was started on node2"));
 }
@@ -263,11 +264,11 @@ static void a_cluster_of_the_same_name_is_another_one(void **unused)
 static void a_cluster_that_forms_during_the_inspection_is_this_one(void **unused)
 {
     (void)unused;
-    is(0, CONF("prod", TWO) ", \"key\": \"aa\"");
-    is(1, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"22\"");
+    add_host(0, CONF("prod", TWO) ", \"key\": \"aa\"");
+    add_host(1, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"22\"");
     assert_int_equal(decide(2, NULL), 0);
     assert_false(plan.empty); /* so no second cluster is created */
-    is(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
+    add_host(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
     assert_int_equal(decide(2, NULL), RC_REFUSED);
     assert_non_null(strstr(all.v[0].msg, "node2 still holds the journal"));
 }
@@ -275,9 +276,9 @@ static void a_cluster_that_forms_during_the_inspection_is_this_one(void **unused
 static void a_cluster_has_the_nodes_that_it_has(void **unused)
 {
     (void)unused;
-    is(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
-    is(1, NO_CONF);
-    is(2, NO_CONF);
+    add_host(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
+    add_host(1, NO_CONF);
+    add_host(2, NO_CONF);
     assert_int_equal(decide(3, NULL), RC_REFUSED);
     assert_non_null(strstr(all.v[0].msg, "node3 is not one of its nodes"));
     assert_non_null(strstr(all.v[0].hint, "cluster join"));
@@ -288,8 +289,8 @@ static void a_cluster_has_the_nodes_that_it_has(void **unused)
 static void networks_are_chosen_or_named(void **unused)
 {
     (void)unused;
-    is(0, NO_CONF);
-    is(1, NO_CONF);
+    add_host(0, NO_CONF);
+    add_host(1, NO_CONF);
     assert_int_equal(decide(2, "10.0.0.0/24"), 0);
     assert_string_equal(plan.node[0].address[0], "10.0.0.11");
     assert_int_equal(decide(2, "10.9.0.0/24"), RC_NOT_FOUND);
@@ -306,8 +307,8 @@ static void networks_are_chosen_or_named(void **unused)
 static void a_second_network_is_a_second_link(void **unused)
 {
     (void)unused;
-    is(0, SECOND("1"));
-    is(1, SECOND("2"));
+    add_host(0, SECOND("1"));
+    add_host(1, SECOND("2"));
     assert_int_equal(decide(2, NULL), 0);
     assert_int_equal(plan.links, 2);
     assert_string_equal(plan.node[1].address[0], "10.1.0.2"); /* that by which the hosts were reached */
@@ -327,8 +328,8 @@ static int join(const char *address)
 static void one_more_host_joins(void **unused)
 {
     (void)unused;
-    is(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
-    is(2, SAMPLE);
+    add_host(0, CONF("prod", TWO) ", \"key\": \"aa\", \"journal\": \"11\"");
+    add_host(2, SAMPLE);
     host[1] = host[2];
     host[2].facts = NULL;
     assert_int_equal(join(NULL), 0);
@@ -341,10 +342,10 @@ static void one_more_host_joins(void **unused)
     assert_string_equal(plan.node[2].address[0], "10.0.0.99");
     assert_int_equal(join("10.0.0.99,10.1.0.99"), RC_BAD_INPUT);
     assert_int_equal(join("node3"), RC_BAD_INPUT);
-    is(0, CONF("prod", TWO ", " NODE("node3", "3")) ", \"key\": \"aa\", \"journal\": \"11\"");
+    add_host(0, CONF("prod", TWO ", " NODE("node3", "3")) ", \"key\": \"aa\", \"journal\": \"11\"");
     assert_int_equal(join(NULL), 0); /* it was interrupted behind `node add` */
     assert_int_equal(plan.node[2].id, 3);
-    is(0, SAMPLE);
+    add_host(0, SAMPLE);
     assert_int_equal(join(NULL), RC_REFUSED);
     assert_non_null(strstr(all.v[0].msg, "does not belong to a cluster"));
 }
@@ -352,8 +353,8 @@ static void one_more_host_joins(void **unused)
 static void clones_and_silent_hosts_are_named(void **unused)
 {
     (void)unused;
-    is(0, NO_CONF);
-    is(1, NO_CONF);
+    add_host(0, NO_CONF);
+    add_host(1, NO_CONF);
     (void)json_object_object_add(json_object_object_get(host[1].facts, "system"), "name",
                                  json_object_new_string("node1"));
     assert_int_equal(decide(2, NULL), RC_BAD_INPUT);
@@ -383,8 +384,8 @@ static const char *address_refusal(const char *address)
 static void the_cluster_address_must_fit_every_host(void **unused)
 {
     (void)unused;
-    is(0, "");
-    is(1, "");
+    add_host(0, "");
+    add_host(1, "");
     assert_string_equal(address_refusal(NULL), "");
     assert_string_equal(address_refusal("none"), "");
     assert_string_equal(address_refusal("10.0.0.10"), "");
@@ -397,22 +398,22 @@ static void the_cluster_address_must_fit_every_host(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(the_cluster_address_must_fit_every_host, forget),
-        cmocka_unit_test_teardown(bare_hosts_become_a_cluster, forget),
+        cmocka_unit_test_teardown(the_cluster_address_must_fit_every_host, free_fixture),
+        cmocka_unit_test_teardown(bare_hosts_become_a_cluster, free_fixture),
         cmocka_unit_test(settings_follow_the_network_and_the_node_count),
         cmocka_unit_test(the_token_timeout_stays_right_as_the_cluster_grows),
-        cmocka_unit_test_teardown(only_the_cluster_links_are_measured, forget),
-        cmocka_unit_test_teardown(an_interrupted_setup_goes_on, forget),
-        cmocka_unit_test_teardown(an_authority_is_renewed_where_all_have_the_same, forget),
-        cmocka_unit_test_teardown(an_authority_of_an_earlier_cluster_is_not_used, forget),
-        cmocka_unit_test_teardown(a_host_of_another_cluster_is_refused, forget),
-        cmocka_unit_test_teardown(a_cluster_of_the_same_name_is_another_one, forget),
-        cmocka_unit_test_teardown(a_cluster_that_forms_during_the_inspection_is_this_one, forget),
-        cmocka_unit_test_teardown(a_cluster_has_the_nodes_that_it_has, forget),
-        cmocka_unit_test_teardown(networks_are_chosen_or_named, forget),
-        cmocka_unit_test_teardown(a_second_network_is_a_second_link, forget),
-        cmocka_unit_test_teardown(one_more_host_joins, forget),
-        cmocka_unit_test_teardown(clones_and_silent_hosts_are_named, forget),
+        cmocka_unit_test_teardown(only_the_cluster_links_are_measured, free_fixture),
+        cmocka_unit_test_teardown(an_interrupted_setup_goes_on, free_fixture),
+        cmocka_unit_test_teardown(an_authority_is_renewed_where_all_have_the_same, free_fixture),
+        cmocka_unit_test_teardown(an_authority_of_an_earlier_cluster_is_not_used, free_fixture),
+        cmocka_unit_test_teardown(a_host_of_another_cluster_is_refused, free_fixture),
+        cmocka_unit_test_teardown(a_cluster_of_the_same_name_is_another_one, free_fixture),
+        cmocka_unit_test_teardown(a_cluster_that_forms_during_the_inspection_is_this_one, free_fixture),
+        cmocka_unit_test_teardown(a_cluster_has_the_nodes_that_it_has, free_fixture),
+        cmocka_unit_test_teardown(networks_are_chosen_or_named, free_fixture),
+        cmocka_unit_test_teardown(a_second_network_is_a_second_link, free_fixture),
+        cmocka_unit_test_teardown(one_more_host_joins, free_fixture),
+        cmocka_unit_test_teardown(clones_and_silent_hosts_are_named, free_fixture),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

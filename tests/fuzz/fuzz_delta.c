@@ -52,11 +52,11 @@ static void put_records(struct buf *file, struct rd *r)
         x.offset = rd_u32(r);
         some = rd_left(r) < x.stored ? rd_left(r) : x.stored;
         rd_raw(r, data, some < 64 ? some : 64);
-        chain = delta_chain(chain, delta_put_record(file, &x, data));
+        chain = delta_chain_checksum(chain, delta_put_record(file, &x, data));
         records++;
     }
     (void)delta_put_record(file, &(struct delta_record){.kind = DELTA_END, .offset = records}, NULL);
-    buf_u64(file, delta_chain(chain, records));
+    buf_u64(file, delta_chain_checksum(chain, records));
 }
 
 static void read_file(int fd)

@@ -138,7 +138,7 @@ static void follow(struct domain *d)
     for (int again = has_twins(d->xml) || has_twins(live) ? 2 : 0; again < 2; again++) {
         struct follow f = {.whole = true};
         struct err err = ERR_INIT;
-        int rc = domain_follow(d, NULL, live, &f, &err);
+        int rc = domain_update_from_live(d, NULL, live, &f, &err);
 
         assert(rc == 0 || err.msg[0] != '\0');
         assert(f.changed.len > 0 || f.images.len == 0);

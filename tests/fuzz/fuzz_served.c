@@ -13,10 +13,10 @@ static void read_source(const char *text)
 {
     char kept[NET_DISK_SIZE], again[NET_DISK_SIZE], of[NET_DISK_SIZE], url[NET_DISK_SIZE + 8];
 
-    if (net_source(text, kept) != NULL) {
+    if (net_source_normalize(text, kept) != NULL) {
         return;
     }
-    assert(net_source(kept, again) == NULL && strcmp(kept, again) == 0);
+    assert(net_source_normalize(kept, again) == NULL && strcmp(kept, again) == 0);
     assert(net_disk_source(kept, of) && net_disk_url(kept, url));
 }
 
@@ -26,7 +26,7 @@ static void read_conf(const uint8_t *data, size_t size)
     const char *at = text, *before = NULL;
     int fd = fuzz_file(data, size, path);
 
-    (void)ceph_cluster(path, text, sizeof text);
+    (void)ceph_cluster_id(path, text, sizeof text);
     while (ceph_monitors(path, text, sizeof text) && at != before && ceph_monitor_next(&at, host, port)) {
         assert(at >= text && at <= text + strlen(text) && host[0] != '\0');
         before = at;

@@ -139,7 +139,7 @@ inline claim_ends(n)
     vm_changed()
 }
 
-/* claim_seen() and source_ended() of core/apply/node.c */
+/* claim_seen() and migration_source_resolved() of core/claim.c */
 inline claim_seen(n, o, own)
 {
     obs[n] = o;

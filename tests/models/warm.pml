@@ -15,11 +15,11 @@
  *   seen(), claim_ends() core/claim.c; MAY_HAVE: claim_may_be_received()
  *   result()            core/apply/result.c
  *   agent = WRITES      agents/move/warm.c: warm_save(); `file` is PART while libvirt writes it, WHOLE when QEMU has ended
- *   NAMES, TOLD         agents/move/save.c: publish(); NAMED: it is synced, and has its checksum. Only then `told`: warm_tell()
- *   BACK, GOES          agents/move/save.c: fail_ended()
- *   again, AGAIN        shell/job/job_result.c: save_again(); agents/move/save.c: take_up()
- *   INCOMING, told      agents/move/restore.c: follow(), finish()
- *   restore()           agents/move/restore.c: absent(), restore_in()
+ *   NAMES, TOLD         agents/move/save.c: publish_saved_state(); NAMED: it is synced, and has its checksum. Only then `told`: warm_write_status()
+ *   BACK, GOES          agents/move/save.c: restore_after_failure()
+ *   again, AGAIN        shell/job/job_result.c: take_over_killed_save(); agents/move/save.c: recover_interrupted_save()
+ *   INCOMING, told      agents/move/restore.c: read_announced_data(), finish_receive()
+ *   restore()           agents/move/restore.c: check_absent_or_received(), lock_and_restore()
  *
  * Budgets: OFFS power-offs, KILLS of an agent, RESTARTS of a daemon, LOSSES of a node that lives.
  *

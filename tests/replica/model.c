@@ -34,7 +34,7 @@ void model_begin(struct model *m, unsigned random, uint64_t size)
     model_add_disk(m, "vda", size);
 }
 
-static void forget(struct model_state *s)
+static void clear_source(struct model_state *s)
 {
     for (unsigned i = 0; i < s->disks; i++) {
         free(s->disk[i].data);
@@ -45,9 +45,9 @@ void model_end(struct model *m)
 {
     char command[300];
 
-    forget(&m->now);
+    clear_source(&m->now);
     for (unsigned i = 0; i < MODEL_POINTS; i++) {
-        forget(&m->at[i]);
+        clear_source(&m->at[i]);
     }
     (void)snprintf(command, sizeof command, "rm -r %.*s", (int)(strstr(m->folder, "/paris/") - m->folder),
                    m->folder);
@@ -210,7 +210,7 @@ static int send_file(const struct model *m, struct store *s, const char *spool, 
         return rc;
     }
     copy(spool, path, at, cut ? (bytes - at) / 2 : bytes - at);
-    return cut ? RC_OK : store_take(s, m->point, part, e);
+    return cut ? RC_OK : store_commit_delta(s, m->point, part, e);
 }
 
 int model_send_part(const struct model *m, struct store *s, uint64_t base, uint32_t part, uint32_t parts,
@@ -281,7 +281,7 @@ void model_check(const struct model *m, struct store *s, uint64_t newest)
         assert_int_equal(l->at.time_ms, m->at[l->at.point].time_ms);
         assert_int_equal(l->disks, m->at[l->at.point].disks);
         for (unsigned k = 0; k < l->disks; k++) {
-            store_image(s, &l->disk[k], path);
+            store_image_path(s, &l->disk[k], path);
             model_compare(m, l->at.point, l->disk[k].name, path);
         }
     }

@@ -85,12 +85,12 @@ static void what_is_no_definition_is_refused(void **unused)
 static void a_copy_that_only_has_to_come_up_reaches_nobody(void **unused)
 {
     struct err e = ERR_INIT;
-    char *xml =
-        adapt_for_proof("<domain><uuid>978a9d22-d0af-484a-8521-4dcc3eb70087</uuid><devices>"
-                        "<interface type='bridge'><mac address='52:54:00:77:00:01'/><source bridge='br0'/>"
-                        "<vlan><tag id='7'/></vlan></interface><serial type='pty'/><console type='pty'/>"
-                        "</devices></domain>",
-                        "/vol/console.log", &e);
+    char *xml = adapt_for_boot_test(
+        "<domain><uuid>978a9d22-d0af-484a-8521-4dcc3eb70087</uuid><devices>"
+        "<interface type='bridge'><mac address='52:54:00:77:00:01'/><source bridge='br0'/>"
+        "<vlan><tag id='7'/></vlan></interface><serial type='pty'/><console type='pty'/>"
+        "</devices></domain>",
+        "/vol/console.log", &e);
 
     (void)unused;
     assert_non_null(xml);

@@ -65,14 +65,14 @@ static void read_file(const char *name, char *out, size_t size)
     fail_msg("there is no file %s", name);
 }
 
-static char *give(const char *xml, const char *address, struct err *e)
+static char *assign_address(const char *xml, const char *address, struct err *e)
 {
     char path[] = "/tmp/test_address.XXXXXX", *out;
     int fd = mkstemp(path);
     FILE *f;
 
     assert_true(fd >= 0 && close(fd) == 0);
-    out = address_give(xml, address, path, e);
+    out = address_add_cloud_init_disk(xml, address, path, e);
     f = fopen(path, "r");
     assert_non_null(f);
     assert_true(out == NULL || fread(image, 1, sizeof image, f) == sizeof image);
@@ -85,7 +85,7 @@ static void the_guest_finds_its_address(void **state)
 {
     struct err e = ERR_INIT;
     char text[4096],
-        *xml = give(DOMAIN(CARD), "10.2.0.15/24,gateway=10.2.0.1,dns=10.2.0.53,dns=10.2.0.54", &e);
+        *xml = assign_address(DOMAIN(CARD), "10.2.0.15/24,gateway=10.2.0.1,dns=10.2.0.53,dns=10.2.0.54", &e);
 
     (void)state;
     assert_non_null(xml);
@@ -116,7 +116,7 @@ static void a_vm_without_a_card_gets_none(void **state)
     struct err e = ERR_INIT;
 
     (void)state;
-    assert_null(give(DOMAIN(""), "10.2.0.15/24", &e));
+    assert_null(assign_address(DOMAIN(""), "10.2.0.15/24", &e));
     assert_int_equal(e.rc, RC_REFUSED);
 }
 

@@ -109,7 +109,7 @@ static void nothing(void)
 static int backup(uint32_t keep, struct err *e)
 {
     static struct work_site site;
-    static struct cycle_news news;
+    static struct cycle_status news;
     struct work_vm of = {.name = "web1", .uuid = UUID, .points = keep};
     struct sender to = {.site = &site, .vm = &of, .backup = true, .alive = nothing};
     struct cycle *c = calloc(1, sizeof *c);
@@ -120,7 +120,7 @@ static int backup(uint32_t keep, struct err *e)
 
     assert_non_null(c);
     (void)snprintf(site.folder, sizeof site.folder, "%s", folder);
-    news = (struct cycle_news){.may_copy = true};
+    news = (struct cycle_status){.may_copy = true};
     c->to = &to;
     c->news = &news;
     c->vm = &source;
@@ -135,7 +135,7 @@ static int backup(uint32_t keep, struct err *e)
         source.disks.disk[i].backup = true;
     }
     rc = send_state(&to, &c->there, e);
-    rc = rc == RC_OK ? cycle_turn(c, e) : rc;
+    rc = rc == RC_OK ? cycle_run_opened(c, e) : rc;
     if (rc == RC_OK && (rc = backup_open(&to, false, &s, e)) == RC_OK) {
         rc = store_apply(&s, e);
         store_close(&s);
@@ -192,7 +192,7 @@ static void point_images(int n, struct placed_disk image[DELTA_DISKS_MAX])
     const char *xml;
     struct store s;
 
-    assert_int_equal(backup_read(&s, folder, NULL), RC_OK);
+    assert_int_equal(backup_open_for_reading(&s, folder, NULL), RC_OK);
     assert_int_equal(
         store_images(&s, s.point[n < 0 ? (int)s.points + n : n].point, image, &images, &xml, NULL), RC_OK);
     assert_int_equal(images, MACHINE_DISKS + 1); /* and UEFI's variables */
@@ -234,7 +234,7 @@ static unsigned points(void)
     struct store s;
     unsigned n;
 
-    assert_int_equal(store_look(&s, folder, NULL), RC_OK);
+    assert_int_equal(store_open_readonly(&s, folder, NULL), RC_OK);
     n = s.points;
     store_close(&s);
     return n;
@@ -275,8 +275,8 @@ static void a_replica_goes_on(void **state)
 
     (void)state;
     machine_source(&vm, &source, &monitor, vm.folder);
-    assert_int_equal(marks_look(&source.qmp, &source.disks, NULL), RC_OK);
-    marks_steps(&source.disks, 0, 5, steps);
+    assert_int_equal(marks_query(&source.qmp, &source.disks, NULL), RC_OK);
+    marks_add_create_actions(&source.disks, 0, 5, steps);
     assert_int_equal(qmp_call(&source.qmp, "transaction", qmp_object("actions:o", steps), NULL, NULL), RC_OK);
     (void)close(monitor.fd);
     free(source.xml);
@@ -284,10 +284,10 @@ static void a_replica_goes_on(void **state)
     guest_writes(0, 7, 64, 64);
     backup_ok(3);
     machine_source(&vm, &source, &monitor, vm.folder);
-    assert_int_equal(marks_look(&source.qmp, &source.disks, NULL), RC_OK);
+    assert_int_equal(marks_query(&source.qmp, &source.disks, NULL), RC_OK);
     assert_int_equal(marks_newest(&source.disks), 5);
-    assert_int_equal(marks_dirty(&source.disks, 5), DELTA_BLOCK);
-    assert_true(marks_are_settled(&source.disks, 5));
+    assert_int_equal(marks_dirty_bytes(&source.disks, 5), DELTA_BLOCK);
+    assert_true(marks_are_merged(&source.disks, 5));
     (void)close(monitor.fd);
     free(source.xml);
 }

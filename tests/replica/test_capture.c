@@ -80,18 +80,18 @@ static int put(void *ctx, unsigned disk, uint64_t offset, const void *data, uint
     return RC_OK;
 }
 
-static void look(void)
+static void query_marks(void)
 {
     struct err e = ERR_INIT;
 
-    ok(marks_look(&vm.qmp, &disks, &e), &e);
+    ok(marks_query(&vm.qmp, &disks, &e), &e);
 }
 
 static void begin(uint64_t since, uint64_t point, bool moment)
 {
     struct err e = ERR_INIT;
 
-    look();
+    query_marks();
     capture.since = since;
     capture.point = point;
     capture.moment = moment;
@@ -109,12 +109,12 @@ static void finish(void)
     ok(capture_end(&capture, &e), &e);
 }
 
-static void settle(uint64_t keep)
+static void merge_marks(uint64_t keep)
 {
     struct err e = ERR_INIT;
 
-    look();
-    ok(marks_settle(&vm.qmp, &disks, keep, &e), &e);
+    query_marks();
+    ok(marks_merge(&vm.qmp, &disks, keep, &e), &e);
 }
 
 /* What the copy has at an offset: the byte that the guest wrote there, all over the piece. */
@@ -152,8 +152,8 @@ static void test_a_moment(void **state)
     assert_int_equal(taken, 2 * DELTA_BLOCK);
     expect(0, MIB, DELTA_BLOCK, 9);
     expect(1, 20 * MIB, 4096, 9);
-    settle(2);
-    assert_int_equal(marks_dirty(&disks, 2), DELTA_BLOCK);
+    merge_marks(2);
+    assert_int_equal(marks_dirty_bytes(&disks, 2), DELTA_BLOCK);
 }
 
 /* What an earlier mark has would be forgotten if the next one were made now. */
@@ -166,11 +166,11 @@ static void test_marks_that_are_not_settled(void **state)
     finish();
     begin(1, 2, true);
     finish();
-    look();
+    query_marks();
     capture.since = 1;
     capture.point = 3;
     assert_int_equal(capture_begin(&capture, &e), RC_FAILED);
-    settle(1);
+    merge_marks(1);
     assert_int_equal(capture_begin(&capture, &e), RC_OK);
     finish();
 }
@@ -188,7 +188,7 @@ static void test_a_lost_delta(void **state)
     memset(copy[0], 0, DISK_SIZE);
     memset(copy[1], 0, DISK_SIZE);
     machine_io(&vm, "vda", "write -P 3 3M 64k");
-    settle(1);
+    merge_marks(1);
     assert_int_equal(disks.disk[0].marks, 1);
     begin(1, 3, true);
     finish();
@@ -218,7 +218,7 @@ static void test_a_dead_capture(void **state)
     assert_int_equal(json_object_array_length(jobs), 0);
     (void)json_object_put(jobs);
     ok(capture_clear(&capture, &e), &e); /* nothing is left to do */
-    settle(1);
+    merge_marks(1);
     begin(1, 3, true);
     finish();
     expect(0, MIB, DELTA_BLOCK, 1);
@@ -236,21 +236,21 @@ static void test_other_lives(void **state)
     machine_io(&vm, "vdb", "write -P 1 1M 64k");
     machine_stop(&vm, false);
     machine_start(&vm);
-    look();
+    query_marks();
     assert_int_equal(disks.disk[0].marks, 0);
     assert_int_equal(disks.disk[1].marks, 1);
-    assert_int_equal(marks_settle(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND);
+    assert_int_equal(marks_merge(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND);
     assert_non_null(strstr(e.msg, "vda"));
     disks.disk[0] = disks.disk[1]; /* the qcow2 image alone */
     disks.disks = 1;
     machine_io(&vm, "vdb", "write -P 2 3M 64k");
-    settle(1);
-    assert_int_equal(marks_dirty(&disks, 1), 2 * DELTA_BLOCK);
+    merge_marks(1);
+    assert_int_equal(marks_dirty_bytes(&disks, 1), 2 * DELTA_BLOCK);
     machine_stop(&vm, true);
     machine_start(&vm);
-    look();
-    assert_int_equal(marks_settle(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND);
-    settle(0);
+    query_marks();
+    assert_int_equal(marks_merge(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND);
+    merge_marks(0);
     assert_int_equal(disks.disk[0].marks, 0);
 }
 
@@ -270,15 +270,15 @@ static void test_a_snapshot_in_between(void **state)
                            "above", "qcow2"),
                 NULL, &e),
        &e);
-    look();
-    assert_int_equal(marks_settle(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND); /* nobody has counted above */
+    query_marks();
+    assert_int_equal(marks_merge(&vm.qmp, &disks, 1, &e), RC_NOT_FOUND); /* nobody has counted above */
     ok(qmp_call(&vm.qmp, "block-dirty-bitmap-add", /* as libvirt does, before the guest goes on */
                 qmp_object("node:s name:s persistent:b", "above", "clusterd-1-vdb", true), NULL, &e),
        &e);
     ok(qmp_call(&vm.qmp, "human-monitor-command",
                 qmp_object("command-line:s", "qemu-io above \"write -P 2 2M 64k\""), NULL, &e),
        &e);
-    settle(1);
+    merge_marks(1);
     begin(1, 2, true);
     finish();
     assert_int_equal(taken, 2 * DELTA_BLOCK);

@@ -55,7 +55,7 @@ static struct contents *uppermost(void)
     return next->coming > site->at[site->now].newest ? next : &site->at[site->now];
 }
 
-int send_state(struct sender *s, struct sent *out, struct err *e)
+int send_state(struct sender *s, struct replica_state *out, struct err *e)
 {
     const struct contents *now = &site->at[site->now], *next = uppermost();
 
@@ -63,7 +63,7 @@ int send_state(struct sender *s, struct sent *out, struct err *e)
     if (site->cut == 0 && !site->slow) {
         return err_set(e, RC_UNREACHABLE, "the line is cut");
     }
-    *out = (struct sent){.there = now->newest > 0 || next != now, .newest = now->newest};
+    *out = (struct replica_state){.there = now->newest > 0 || next != now, .newest = now->newest};
     if (next != now) {
         out->coming = next->coming;
         out->parts = next->parts;
@@ -194,7 +194,7 @@ static int teardown(void **state)
 
 /* ---- cycles ---- */
 
-static struct cycle_news news;
+static struct cycle_status news;
 static int64_t size_there; /* of the disks, as the figures say; 0: they say nothing */
 
 static struct cycle *open_cycle(struct source *source, struct monitor *monitor)
@@ -202,7 +202,7 @@ static struct cycle *open_cycle(struct source *source, struct monitor *monitor)
     struct cycle *c = calloc(1, sizeof *c);
 
     assert_non_null(c);
-    news = (struct cycle_news){.may_copy = true};
+    news = (struct cycle_status){.may_copy = true};
     c->news = &news;
     c->vm = source;
     c->large = 4 * MIB;
@@ -220,7 +220,7 @@ static int cycle(struct err *e)
     struct cycle *c = open_cycle(&source, &monitor);
     int rc = send_state(NULL, &c->there, e);
 
-    rc = rc == RC_OK ? cycle_turn(c, e) : rc;
+    rc = rc == RC_OK ? cycle_run_opened(c, e) : rc;
     spool_close(&c->spool);
     free(source.xml);
     free(c);
@@ -319,7 +319,7 @@ static void test_the_stopped_vm_was_started(void **state)
     (void)state;
     guest_writes();
     c->to = &to;
-    assert_int_equal(cycle_turn(c, &e), RC_BUSY);
+    assert_int_equal(cycle_run_opened(c, &e), RC_BUSY);
     assert_int_equal(site->at[site->now].newest, 0);
     free(source.xml);
     free(c);

@@ -243,7 +243,7 @@ static void a_key_lets_a_site_in_once(void **state)
     struct server s = {.lines = 4};
     struct err e = ERR_INIT;
     struct source paris_host;
-    struct sent there;
+    struct replica_state there;
 
     (void)state;
     begin_server(&s);
@@ -281,7 +281,7 @@ static void a_delta_arrives(void **state)
     struct delta_head head;
     struct err e = ERR_INIT;
     struct source p;
-    struct sent there;
+    struct replica_state there;
     FILE *f = make_delta(&head, 0, 1);
 
     (void)state;
@@ -312,13 +312,13 @@ static void a_delta_arrives(void **state)
 /* How much is lost if Paris is, the guest's address in Berlin, and whether a copy has come up there. */
 static void each_side_tells_what_the_other_should_know(void **state)
 {
-    struct proof proof = {.proven_ms = 7000, .error = "it does not start"};
+    struct boot_test_result proof = {.proven_ms = 7000, .error = "it does not start"};
     struct server s = {.lines = 1};
     struct delta_head head;
     struct err e = ERR_INIT;
-    struct last_word word;
+    struct source_report word;
     struct source p;
-    struct sent there;
+    struct replica_state there;
     char folder[300];
     FILE *f = make_delta(&head, 0, 1);
 
@@ -328,7 +328,7 @@ static void each_side_tells_what_the_other_should_know(void **state)
     (void)snprintf(p.vm.address, sizeof p.vm.address, "10.2.0.15/24");
     (void)snprintf(folder, sizeof folder, VOLUME "/replicas/%s/web1-" UUID, site.name);
     assert_int_equal(send_delta(&p.to, fileno(f), &head, NULL, NULL, &e), RC_OK);
-    proof_write(&proof, folder);
+    boot_test_result_write(&proof, folder);
     p.to.pending = 4096;
     assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
     assert_int_equal(there.proven_ms, 7000);
@@ -336,7 +336,7 @@ static void each_side_tells_what_the_other_should_know(void **state)
 
     p.to.pending = -1; /* it has not counted again */
     assert_int_equal(send_state(&p.to, &there, &e), RC_OK);
-    last_word_read(&word, folder);
+    source_report_read(&word, folder);
     assert_int_equal(word.pending_bytes, 4096);
     assert_int_equal(word.since_ms, head.time_ms);
     assert_true(word.heard_ms > 0);
@@ -362,7 +362,7 @@ static void what_has_arrived_is_not_sent_again(void **state)
     struct err e = ERR_INIT;
     uint64_t first = 0;
     struct source p;
-    struct sent there;
+    struct replica_state there;
     FILE *f = make_delta(&head, 0, 1);
 
     (void)state;
@@ -409,7 +409,7 @@ static void a_site_that_was_removed_is_denied(void **state)
     struct server s = {.lines = 2};
     struct err e = ERR_INIT;
     struct source p;
-    struct sent there;
+    struct replica_state there;
 
     (void)state;
     begin_server(&s);
@@ -428,7 +428,7 @@ static void one_good_host_is_enough(void **state)
     struct server s = {.lines = 2};
     struct err e = ERR_INIT;
     struct source p;
-    struct sent there;
+    struct replica_state there;
     int port, closed = listen_somewhere(&port);
 
     (void)state;
@@ -505,7 +505,7 @@ int __wrap_nanosleep(const struct timespec *t, struct timespec *left)
 /* Berlin's operator waits for the VM. */
 struct command {
     char site[300], folder[400];
-    struct wish wish;
+    struct failover_request wish;
     const struct server *server;
     volatile bool waits;
     pthread_t thread;
@@ -530,8 +530,8 @@ static void begin_command(struct command *c)
     (void)snprintf(c->site, sizeof c->site, VOLUME "/replicas/%s", site.name);
     (void)snprintf(c->folder, sizeof c->folder, "%s/web1-" UUID, c->site);
     assert_int_equal(store_open(&s, c->folder, false, &e), RC_OK);
-    assert_int_equal(store_wish(&s, &e), RC_OK);
-    c->wish = (struct wish){.uuid = UUID, .number = s.wish};
+    assert_int_equal(store_request_failover(&s, &e), RC_OK);
+    c->wish = (struct failover_request){.uuid = UUID, .number = s.wish};
     store_close(&s);
     c->waits = true;
     assert_int_equal(pthread_create(&c->thread, NULL, wait_for_it, c), 0);
@@ -590,9 +590,9 @@ static void a_vm_is_handed_over_by_one_command(void **state)
     struct server s = {.lines = 1};
     struct err e = ERR_INIT;
     struct command c;
-    enum given said;
+    enum failover_outcome said;
     struct source p;
-    struct wish wish[WISHES_MAX];
+    struct failover_request wish[FAILOVER_REQUESTS_MAX];
     unsigned n = 0;
 
     (void)state;
@@ -600,7 +600,7 @@ static void a_vm_is_handed_over_by_one_command(void **state)
     begin_source(&p, s.port, SECRET);
     send_first(&p);
     begin_command(&c);
-    assert_int_equal(send_wishes(&p.to, wish, &n, &e), RC_OK);
+    assert_int_equal(send_failover_poll(&p.to, wish, &n, &e), RC_OK);
     assert_int_equal(n, 1);
     assert_string_equal(wish[0].uuid, UUID);
     assert_int_equal(wish[0].number, c.wish.number);
@@ -609,15 +609,15 @@ static void a_vm_is_handed_over_by_one_command(void **state)
     p.vm.asked = 7;
     p.vm.busy = true;
     assert_int_equal(switchover_report(&p.to, false, &said, &e), RC_OK);
-    assert_int_equal(said, GIVEN_OPEN);
+    assert_int_equal(said, OUTCOME_OPEN);
     p.vm.busy = false;
     p.vm.off = true;
     assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
-    assert_int_equal(said, GIVEN_OPEN);
+    assert_int_equal(said, OUTCOME_OPEN);
     take_it(c.folder);
     end_command(&c);
     assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
-    assert_int_equal(said, GIVEN_TAKEN);
+    assert_int_equal(said, OUTCOME_TAKEN_OVER);
     send_end(&p.to);
     end_server(&s);
 }
@@ -628,7 +628,7 @@ static void a_wish_ends_with_its_command(void **state)
     struct server s = {.lines = 1};
     struct err e = ERR_INIT;
     struct command c;
-    enum given said;
+    enum failover_outcome said;
     struct source p;
 
     (void)state;
@@ -639,10 +639,10 @@ static void a_wish_ends_with_its_command(void **state)
     p.vm.wish = c.wish.number;
     p.vm.off = true;
     assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
-    assert_int_equal(said, GIVEN_OPEN);
+    assert_int_equal(said, OUTCOME_OPEN);
     end_command(&c);
     assert_int_equal(switchover_report(&p.to, true, &said, &e), RC_OK);
-    assert_int_equal(said, GIVEN_CALLED_OFF);
+    assert_int_equal(said, OUTCOME_CANCELLED);
     send_end(&p.to);
     end_server(&s);
 }
@@ -650,7 +650,7 @@ static void a_wish_ends_with_its_command(void **state)
 static void *end_line(void *arg)
 {
     struct command *c = arg;
-    char said[WISH_SAID] = "";
+    char said[FAILOVER_STATUS_SIZE] = "";
 
     while (strstr(said, "is busy") == NULL) {
         (void)usleep(50000);
@@ -686,7 +686,7 @@ static void the_operator_hears_why_a_vm_stays(void **state)
     end_server(&s); /* it has called the wish off by then */
     end_command(&c);
     assert_int_equal(own.asked, 1);
-    assert_int_equal(store_look(&now, c.folder, &e), RC_OK);
+    assert_int_equal(store_open_readonly(&now, c.folder, &e), RC_OK);
     assert_int_equal(now.wanted, WANTED_NOT);
     store_close(&now);
 }
@@ -701,7 +701,7 @@ static void a_vm_that_comes_home_is_compared_with_its_old_disks(void **state)
     struct err e = ERR_INIT;
     struct block_sum sum, first;
     struct source p;
-    struct sent there;
+    struct replica_state there;
     char folder[400];
 
     (void)state;

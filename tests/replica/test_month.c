@@ -112,7 +112,7 @@ static void disturb(void)
 
 /* ---- a node's replicator ---- */
 
-static void begin(unsigned node, struct turn *t)
+static void begin(unsigned node, struct schedule_entry *t)
 {
     unsigned i = number(t->uuid);
     struct running *r = &running[node][i];
@@ -144,7 +144,7 @@ static void end(unsigned node, const struct work *w)
 {
     for (unsigned i = 0; i < VMS; i++) {
         struct running *r = &running[node][i];
-        struct turn *t = schedule_find(&schedule[node], guest[i].is.uuid);
+        struct schedule_entry *t = schedule_find(&schedule[node], guest[i].is.uuid);
         struct err e = ERR_INIT;
         int rc;
 
@@ -153,19 +153,19 @@ static void end(unsigned node, const struct work *w)
             r->runs = false;
             rc = result(&guest[i], node, r, &e);
             *(rc == RC_OK ? &done : &lost) += 1;
-            schedule_ended(t, schedule_vm(w, t->uuid), rc, &e, rc == RC_OK ? now - guest[i].there : -1,
-                           r->begin, now);
+            schedule_cycle_done(t, schedule_find_work_vm(w, t->uuid), rc, &e,
+                                rc == RC_OK ? now - guest[i].there : -1, r->begin, now);
         }
     }
 }
 
-static void tell(unsigned node, const struct work *w)
+static void report_health(unsigned node, const struct work *w)
 {
     for (unsigned i = 0; i < schedule[node].turns; i++) {
-        struct turn *t = &schedule[node].turn[i];
-        const struct work_vm *vm = schedule_vm(w, t->uuid);
+        struct schedule_entry *t = &schedule[node].turn[i];
+        const struct work_vm *vm = schedule_find_work_vm(w, t->uuid);
 
-        if (vm != NULL && schedule_judge(t, vm, now)) {
+        if (vm != NULL && schedule_update_health(t, vm, now)) {
             (void)snprintf(t->told_state, sizeof t->told_state, "%s", t->state);
             (void)snprintf(t->told_text, sizeof t->told_text, "%s", t->text);
             (void)snprintf(guest[number(t->uuid)].told, sizeof guest->told, "%s", t->state);
@@ -173,11 +173,11 @@ static void tell(unsigned node, const struct work *w)
     }
 }
 
-static void look(unsigned node)
+static void refresh_schedule(unsigned node)
 {
     static struct work_vm here[VMS];
     static struct work w = {.vm = here};
-    struct turn *t;
+    struct schedule_entry *t;
 
     w.vms = 0;
     for (unsigned i = 0; i < VMS; i++) {
@@ -190,7 +190,7 @@ static void look(unsigned node)
     while ((t = schedule_next(&schedule[node], &w, now)) != NULL) {
         begin(node, t);
     }
-    tell(node, &w);
+    report_health(node, &w);
 }
 
 /* ---- what has to hold ---- */
@@ -229,7 +229,7 @@ static void after_each_trouble_replicas_are_up_to_date(void **state)
     for (now = TICK; now < MONTH; now += TICK) {
         disturb();
         for (unsigned node = 0; node < NODES; node++) {
-            look(node);
+            refresh_schedule(node);
         }
         for (unsigned i = 0; i < VMS; i++) {
             check(&guest[i]);

@@ -204,25 +204,25 @@ static void nothing_is_left(void)
     assert_false(vm.there);
     assert_int_not_equal(access(copy, F_OK), 0);
     assert_int_not_equal(access(tpm, F_OK), 0);
-    assert_int_equal(store_look(&s, replica, &e), RC_OK);
+    assert_int_equal(store_open_readonly(&s, replica, &e), RC_OK);
     assert_int_equal(s.tests, 0);
     store_close(&s);
 }
 
-static void prove(struct proof *p)
+static void prove(struct boot_test_result *p)
 {
     int rc = boot_test_next(&boot_tester, &site, &e);
 
     if (rc != 1) {
         fail_msg("%d: %s", rc, e.msg);
     }
-    proof_read(p, replica);
+    boot_test_result_read(p, replica);
     nothing_is_left();
 }
 
 static void a_guest_that_answers_proves_it(void **state)
 {
-    struct proof p;
+    struct boot_test_result p;
 
     (void)state;
     vm.up_after = 5;
@@ -239,7 +239,7 @@ static void a_guest_that_answers_proves_it(void **state)
 
 static void a_login_on_the_console_proves_it(void **state)
 {
-    struct proof p;
+    struct boot_test_result p;
 
     (void)state;
     vm.console = "Debian GNU/Linux 12 web1 ttyS0\r\n\r\nweb1 login: ";
@@ -249,7 +249,7 @@ static void a_login_on_the_console_proves_it(void **state)
 
 static void a_guest_that_does_not_come_up_is_a_problem(void **state)
 {
-    struct proof p;
+    struct boot_test_result p;
 
     (void)state;
     vm.console = "Begin: Mounting root ...\r\nKernel panic - not syncing: VFS\r\n";
@@ -260,8 +260,8 @@ static void a_guest_that_does_not_come_up_is_a_problem(void **state)
     assert_non_null(strstr(vm.text, "VM 'web1': "));
     assert_int_equal(boot_test_next(&boot_tester, &site, &e), 0); /* for a while */
 
-    p.tried_ms -= PROVE_AGAIN_MS; /* mended */
-    proof_write(&p, replica);
+    p.tried_ms -= BOOT_TEST_RETRY_MS; /* mended */
+    boot_test_result_write(&p, replica);
     vm.console = NULL;
     vm.up_after = 1;
     prove(&p);
@@ -271,7 +271,7 @@ static void a_guest_that_does_not_come_up_is_a_problem(void **state)
 
 static void a_copy_that_ends_is_a_problem(void **state)
 {
-    struct proof p;
+    struct boot_test_result p;
 
     (void)state;
     vm.ends = true;
@@ -281,7 +281,7 @@ static void a_copy_that_ends_is_a_problem(void **state)
 
 static void production_goes_first(void **state)
 {
-    struct proof p;
+    struct boot_test_result p;
 
     (void)state;
     vm.calm = false;
@@ -290,8 +290,8 @@ static void production_goes_first(void **state)
     assert_string_equal(p.error, "");
     assert_int_equal(vm.unproven, 0);
 
-    p.tried_ms -= PROVE_AGAIN_MS;
-    proof_write(&p, replica);
+    p.tried_ms -= BOOT_TEST_RETRY_MS;
+    boot_test_result_write(&p, replica);
     vm.start_rc = RC_REFUSED;
     prove(&p);
     assert_non_null(strstr(p.waits, "room that is kept"));
@@ -302,12 +302,12 @@ static void production_goes_first(void **state)
 static void what_was_left_is_ended(void **state)
 {
     struct store s;
-    struct proof p = {.tried_ms = 0};
+    struct boot_test_result p = {.tried_ms = 0};
     char *xml = NULL;
 
     (void)state;
     assert_int_equal(store_open(&s, replica, false, &e), RC_OK);
-    assert_int_equal(store_test(&s, 0, copy, &xml, &e), RC_OK);
+    assert_int_equal(store_create_test_copy(&s, 0, copy, &xml, &e), RC_OK);
     store_close(&s);
     free(xml);
     vm.there = vm.running = true;
@@ -315,7 +315,7 @@ static void what_was_left_is_ended(void **state)
     vm.console = "";
     say_on_console();
     p.tried_ms = 4000000000000; /* none is due */
-    proof_write(&p, replica);
+    boot_test_result_write(&p, replica);
     assert_int_equal(boot_test_next(&boot_tester, &site, &e), 0);
     nothing_is_left();
 }
@@ -323,7 +323,7 @@ static void what_was_left_is_ended(void **state)
 /* An operator's own VM may be called so. */
 static void a_vm_of_somebody_else_is_left_alone(void **state)
 {
-    struct proof p;
+    struct boot_test_result p;
 
     (void)state;
     make_folder(copy);
@@ -331,7 +331,7 @@ static void a_vm_of_somebody_else_is_left_alone(void **state)
     (void)snprintf(vm.disk, sizeof vm.disk, "/srv/web1-proof.qcow2");
     assert_int_equal(boot_test_next(&boot_tester, &site, &e), 1);
     assert_true(vm.there && vm.running);
-    proof_read(&p, replica);
+    boot_test_result_read(&p, replica);
     assert_string_equal(p.error, "there is a VM of that name");
 }
 

@@ -36,19 +36,20 @@ static int end(void **state)
     return 0;
 }
 
-static void finish(struct turn *t, int rc, const char *why, int64_t age_ms, int64_t from, int64_t now)
+static void finish(struct schedule_entry *t, int rc, const char *why, int64_t age_ms, int64_t from,
+                   int64_t now)
 {
     struct err e = ERR_INIT;
 
     if (rc != RC_OK) {
         (void)err_set(&e, rc, "%s", why);
     }
-    schedule_ended(t, schedule_vm(&work, t->uuid), rc, &e, age_ms, from, now);
+    schedule_cycle_done(t, schedule_find_work_vm(&work, t->uuid), rc, &e, age_ms, from, now);
 }
 
 static void a_cycle_begins_when_it_is_due(void **state)
 {
-    struct turn *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
 
     (void)state;
     assert_non_null(t);
@@ -70,7 +71,7 @@ static void a_cycle_begins_when_it_is_due(void **state)
 
 static void an_operator_has_it_at_once(void **state)
 {
-    struct turn *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
 
     (void)state;
     finish(t, RC_OK, "", 0, 0, 1000);
@@ -83,7 +84,7 @@ static void an_operator_has_it_at_once(void **state)
 static void failures_are_tried_again(void **state)
 {
     static const int64_t wait[] = {5000, 10000, 20000, 40000, 80000, 160000, 300000, 300000};
-    struct turn *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
 
     (void)state;
     for (unsigned i = 0; i < sizeof wait / sizeof wait[0]; i++) {
@@ -99,7 +100,7 @@ static void failures_are_tried_again(void **state)
 
 static unsigned begin_all(bool copies)
 {
-    struct turn *t;
+    struct schedule_entry *t;
     unsigned n = 0;
 
     for (; (t = schedule_next(&schedule, &work, 0)) != NULL; n++) {
@@ -115,20 +116,20 @@ static void copies_hold_up_nothing(void **state)
     (void)state;
     work.vms = 20;
     assert_int_equal(schedule_update(&schedule, &work, 0), RC_OK);
-    assert_int_equal(begin_all(true), 2 * SCHEDULE_AT_ONCE);
+    assert_int_equal(begin_all(true), 2 * SCHEDULE_PARALLEL);
     assert_false(schedule_may_copy(&schedule));
     for (unsigned i = 0; i < schedule.turns; i++) {
         if (schedule.turn[i].runs && !schedule.turn[i].copies) {
             finish(&schedule.turn[i], RC_OK, "", 0, 0, 1000);
         }
     }
-    assert_int_equal(begin_all(false), SCHEDULE_AT_ONCE);
+    assert_int_equal(begin_all(false), SCHEDULE_PARALLEL);
 }
 
 /* Its cycle still runs, here, when the VM has moved away. */
 static void a_vm_that_has_gone_is_kept_until_its_cycle_ends(void **state)
 {
-    struct turn *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
 
     (void)state;
     t->runs = true;
@@ -140,22 +141,22 @@ static void a_vm_that_has_gone_is_kept_until_its_cycle_ends(void **state)
     assert_int_equal(schedule.turns, 0);
 }
 
-static void expect(struct turn *t, int64_t now, const char *state, const char *text)
+static void expect(struct schedule_entry *t, int64_t now, const char *state, const char *text)
 {
-    assert_true(schedule_judge(t, vm, now));
+    assert_true(schedule_update_health(t, vm, now));
     assert_string_equal(t->state, state);
     assert_string_equal(t->text, text);
     (void)snprintf(t->told_state, sizeof t->told_state, "%s", t->state);
     (void)snprintf(t->told_text, sizeof t->told_text, "%s", t->text);
-    assert_false(schedule_judge(t, vm, now)); /* said once */
+    assert_false(schedule_update_health(t, vm, now)); /* said once */
 }
 
 static void operators_hear_what_changes(void **state)
 {
-    struct turn *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
 
     (void)state;
-    assert_false(schedule_judge(t, vm, 0)); /* nothing is known yet */
+    assert_false(schedule_update_health(t, vm, 0)); /* nothing is known yet */
     t->runs = t->copies = true;
     expect(t, 1000, "copying", "");
     finish(t, RC_OK, "", 2000, 0, 10 * MINUTE);
@@ -163,7 +164,7 @@ static void operators_hear_what_changes(void **state)
 
     /* A short cut is nobody's business. */
     finish(t, RC_UNREACHABLE, "the line is dead", -1, 15 * MINUTE, 15 * MINUTE);
-    assert_false(schedule_judge(t, vm, 15 * MINUTE));
+    assert_false(schedule_update_health(t, vm, 15 * MINUTE));
     expect(t, 26 * MINUTE, "behind", "the line is dead");
     finish(t, RC_OK, "", 2000, 27 * MINUTE, 27 * MINUTE);
     expect(t, 27 * MINUTE, "ok", "");
@@ -175,7 +176,7 @@ static void operators_hear_what_changes(void **state)
 
 static void operators_hear_of_a_copy_that_does_not_come_up(void **state)
 {
-    struct turn *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
 
     (void)state;
     finish(t, RC_OK, "", 2000, 0, MINUTE);
@@ -197,28 +198,28 @@ static void a_pause_makes_no_replica_late(void **state)
     vm[0].paused = false;
     assert_int_equal(schedule_update(&schedule, &work, 601 * MINUTE), RC_OK);
     assert_non_null(schedule_next(&schedule, &work, 601 * MINUTE));
-    assert_false(schedule_judge(&schedule.turn[0], vm, 601 * MINUTE));
+    assert_false(schedule_update_health(&schedule.turn[0], vm, 601 * MINUTE));
 }
 
 static void a_site_that_does_not_answer_keeps_a_vm_down(void **state)
 {
-    struct turn *t = &schedule.turn[0];
+    struct schedule_entry *t = &schedule.turn[0];
 
     (void)state;
     vm[0].running = false;
     vm[0].asked = 7;
     assert_null(schedule_next(&schedule, &work, 0));
-    assert_false(schedule_judge(t, vm, 1000)); /* it has been asked a moment ago */
-    schedule_asked(t, vm, RC_UNREACHABLE, &(struct err){.rc = RC_UNREACHABLE, .msg = "no route to host"},
-                   1000);
+    assert_false(schedule_update_health(t, vm, 1000)); /* it has been asked a moment ago */
+    schedule_query_done(t, vm, RC_UNREACHABLE, &(struct err){.rc = RC_UNREACHABLE, .msg = "no route to host"},
+                        1000);
     expect(t, 2000, "failed", "no route to host");
-    schedule_asked(t, vm, RC_OK, NULL, 3000);
-    assert_false(schedule_judge(t, vm, 3000));
+    schedule_query_done(t, vm, RC_OK, NULL, 3000);
+    assert_false(schedule_update_health(t, vm, 3000));
 }
 
 static void a_vm_that_starts_is_no_failure_of_its_last_cycle(void **state)
 {
-    struct turn *t;
+    struct schedule_entry *t;
 
     (void)state;
     vm[0].running = false;
@@ -229,13 +230,13 @@ static void a_vm_that_starts_is_no_failure_of_its_last_cycle(void **state)
     vm[0].off = false;
     vm[0].running = true;
     finish(t, RC_FAILED, "its process was killed", -1, 0, 1000);
-    assert_false(schedule_judge(t, vm, 1000));
+    assert_false(schedule_update_health(t, vm, 1000));
     assert_ptr_equal(schedule_next(&schedule, &work, 1000), t);
 }
 
 static void what_a_vm_wrote_before_its_end_is_sent_once(void **state)
 {
-    struct turn *t = schedule_next(&schedule, &work, 0);
+    struct schedule_entry *t = schedule_next(&schedule, &work, 0);
 
     (void)state;
     t->runs = true;
@@ -247,7 +248,7 @@ static void what_a_vm_wrote_before_its_end_is_sent_once(void **state)
     assert_non_null(t);
     t->runs = true;
     finish(t, RC_OK, "", 1000, MINUTE, 2 * MINUTE);
-    assert_true(schedule_judge(t, &vm[0], 2 * MINUTE));
+    assert_true(schedule_update_health(t, &vm[0], 2 * MINUTE));
     assert_string_equal(t->text, "the VM is stopped, and the replica has all its writes");
     assert_null(schedule_next(&schedule, &work, 60 * MINUTE));
     vm[0].running = true;
@@ -259,39 +260,39 @@ static void what_a_vm_wrote_before_its_end_is_sent_once(void **state)
 /* H1: another site wants it. */
 static void a_vm_that_goes_sends_the_rest_and_then_says_so(void **state)
 {
-    struct turn *t = &schedule.turn[0];
+    struct schedule_entry *t = &schedule.turn[0];
 
     (void)state;
     vm[0].asked = 7;
     vm[0].wish = 3;
     assert_null(schedule_next(&schedule, &work, 0)); /* it is being shut down */
-    assert_true(schedule_asks(t, vm, 0));
+    assert_true(schedule_is_query_due(t, vm, 0));
     vm[0].running = false;
     vm[0].off = true;
     assert_int_equal(schedule_update(&schedule, &work, 1000), RC_OK);
     t = &schedule.turn[0];
     assert_null(schedule_next(&schedule, &work, 1000)); /* that may have been called off */
-    assert_true(schedule_asks(t, vm, 1000));
-    schedule_asked(t, vm, RC_OK, NULL, 1000);
+    assert_true(schedule_is_query_due(t, vm, 1000));
+    schedule_query_done(t, vm, RC_OK, NULL, 1000);
     t->wanted = true;
-    assert_false(schedule_asks(t, vm, 1000));
+    assert_false(schedule_is_query_due(t, vm, 1000));
     assert_ptr_equal(schedule_next(&schedule, &work, 1000), t);
     t->runs = true;
     finish(t, RC_UNREACHABLE, "the line is dead", -1, 1000, 2000);
     assert_false(t->whole);
-    assert_true(schedule_asks(t, vm, t->due)); /* before each try */
+    assert_true(schedule_is_query_due(t, vm, t->due)); /* before each try */
     t->wanted = true;
     assert_ptr_equal(schedule_next(&schedule, &work, t->due), t);
     finish(t, RC_OK, "", 1000, 8000, 9000);
     assert_true(t->whole);
-    assert_true(schedule_asks(t, vm, 9000)); /* at once */
+    assert_true(schedule_is_query_due(t, vm, 9000)); /* at once */
     assert_null(schedule_next(&schedule, &work, 9000));
 }
 
 /* It was started and stopped again between two looks. */
 static void what_has_run_since_is_not_whole(void **state)
 {
-    struct turn *t;
+    struct schedule_entry *t;
 
     (void)state;
     vm[0].running = false;
@@ -307,7 +308,7 @@ static void what_has_run_since_is_not_whole(void **state)
 /* H1: it goes with its memory. The other site hears of that first; then one cycle follows the other. */
 static void a_vm_that_leaves_is_sent_without_a_pause(void **state)
 {
-    struct turn *t;
+    struct schedule_entry *t;
 
     (void)state;
     vm[0].running = false;
@@ -317,9 +318,9 @@ static void a_vm_that_leaves_is_sent_without_a_pause(void **state)
     assert_int_equal(schedule_update(&schedule, &work, 1000), RC_OK);
     t = schedule_find(&schedule, vm[0].uuid);
     assert_null(schedule_next(&schedule, &work, 1000));
-    assert_true(schedule_asks(t, &vm[0], 1000));
-    schedule_asked(t, &vm[0], RC_OK, NULL, 1100);
-    assert_false(schedule_asks(t, &vm[0], 1100));
+    assert_true(schedule_is_query_due(t, &vm[0], 1000));
+    schedule_query_done(t, &vm[0], RC_OK, NULL, 1100);
+    assert_false(schedule_is_query_due(t, &vm[0], 1100));
     assert_ptr_equal(schedule_next(&schedule, &work, 1100), t);
     t->runs = true;
     finish(t, RC_OK, "", 100, 1100, 1500);

@@ -51,7 +51,7 @@ static int end(void **unused)
     return 0;
 }
 
-static void again(void)
+static void reopen_store(void)
 {
     store_close(&s);
     ok(store_open(&s, m.folder, false, &e));
@@ -85,15 +85,15 @@ static void a_cycle_is_there_as_soon_as_it_is_taken(void **unused)
     (void)unused;
     assert_int_equal(s.newest, 0);
     step(30, 0);
-    again();
+    reopen_store();
     assert_int_equal(s.newest, 1);
     step(5, 1);
     step(5, 1);
     assert_int_equal(files("delta"), 3);
-    again();
+    reopen_store();
     model_check(&m, &s, 3);
     assert_int_equal(files("delta"), 0);
-    again();
+    reopen_store();
     model_check(&m, &s, 3);
 }
 
@@ -106,7 +106,7 @@ static void a_cut_line_goes_on_where_it_was(void **unused)
     (void)unused;
     model_step(&m, 30, 0);
     ok(model_send_part(&m, &s, 0, 0, 1, true, &e));
-    again();
+    reopen_store();
     assert_int_equal(s.newest, 0);
     ok(store_offer(&s, 1, 0, 0, MIB, path, &at, &e));
     assert_true(stat(path, &st) == 0 && st.st_size > 0 && at == (uint64_t)st.st_size);
@@ -115,7 +115,7 @@ static void a_cut_line_goes_on_where_it_was(void **unused)
     /* Its "done" was lost. */
     ok(store_offer(&s, 1, 0, 0, MIB, path, &at, &e));
     assert_int_equal(at, MIB);
-    ok(store_take(&s, 1, 0, &e));
+    ok(store_commit_delta(&s, 1, 0, &e));
 }
 
 static void a_point_counts_with_its_last_part(void **unused)
@@ -126,7 +126,7 @@ static void a_point_counts_with_its_last_part(void **unused)
         assert_int_equal(s.newest, 0);
         ok(model_send_part(&m, &s, 0, part, 3, false, &e));
         ok(part == 1 ? store_apply(&s, &e) : RC_OK);
-        again();
+        reopen_store();
     }
     model_check(&m, &s, 1);
     /* The next one gets half through, and is given up. */
@@ -150,7 +150,7 @@ static void recovery_points_are_hourly(void **unused)
         if (i % 7 == 0) {
             ok(store_apply(&s, &e));
             model_check(&m, &s, i);
-            again();
+            reopen_store();
         }
     }
     ok(store_apply(&s, &e));
@@ -204,11 +204,12 @@ static void a_test_copy_keeps_what_lies_below_it(void **unused)
     s.keep = 1;
     step(30, 0);
     step(10, 10);
-    ok(store_test(&s, 0, test, &xml, &e));
+    ok(store_create_test_copy(&s, 0, test, &xml, &e));
     assert_non_null(strstr(xml, ".test/vda.qcow2"));
     free(xml);
-    refused(store_test(&s, 0, test, &xml, &e), RC_REFUSED, "a test of this replica is already running");
-    again();
+    refused(store_create_test_copy(&s, 0, test, &xml, &e), RC_REFUSED,
+            "a test of this replica is already running");
+    reopen_store();
     for (unsigned i = 0; i < 4; i++) {
         step(10, 60);
         ok(store_apply(&s, &e));
@@ -216,7 +217,7 @@ static void a_test_copy_keeps_what_lies_below_it(void **unused)
     (void)snprintf(path, sizeof path, "%s/vda.qcow2", test);
     model_compare(&m, 2, "vda", path);
     model_check(&m, &s, 6);
-    ok(store_test_end(&s, test, &e));
+    ok(store_delete_test_copy(&s, test, &e));
     ok(store_apply(&s, &e));
     model_check(&m, &s, 6);
     assert_int_equal(files("qcow2"), 1);
@@ -241,7 +242,7 @@ static void once_taken_over_nothing_is_received(void **unused)
     assert_non_null(strstr(xml, "vda."));
     free(xml);
     assert_int_equal(files("qcow2"), 4); /* of the points 2, 4 and 6, and the VM's own */
-    again();
+    reopen_store();
     assert_int_equal(s.state, STORE_TAKEN_OVER);
     base = s.newest;
     model_step(&m, 10, 10);
@@ -253,7 +254,7 @@ static void once_taken_over_nothing_is_received(void **unused)
     {
         char path[STORE_PATH];
 
-        store_image(&s, &s.has->own->disk[0], path);
+        store_image_path(&s, &s.has->own->disk[0], path);
         model_compare(&m, 4, "vda", path);
     }
 }
@@ -271,7 +272,7 @@ static void a_vm_that_went_home_is_received_again(void **unused)
     ok(store_take_over(&s, 2, &xml, &e));
     free(xml);
     ok(store_receive_again(&s, &e));
-    again();
+    reopen_store();
     assert_int_equal(s.state, STORE_RECEIVING);
     assert_int_equal(s.newest, 2);
     assert_int_equal(s.coming, 6);
@@ -293,10 +294,10 @@ static void a_vm_whose_disks_were_moved_is_received_again(void **unused)
     step(10, 30);
     ok(store_take_over(&s, 0, &xml, &e));
     free(xml);
-    store_image(&s, &s.has->own->disk[0], path);
+    store_image_path(&s, &s.has->own->disk[0], path);
     assert_int_equal(unlink(path), 0);
     ok(store_receive_again(&s, &e));
-    again();
+    reopen_store();
     ok(store_sums(&s, "vda", 0, 64, sums, &e));
     m.point = s.coming;
     model_step(&m, 10, 60);
@@ -315,7 +316,7 @@ static void a_replica_goes_to_another_volume(void **unused)
     (void)snprintf(home, sizeof home, "%s", m.folder);
     refused(store_move(&s, home, home, &e), RC_REFUSED, "no directory volume is mounted at");
     ok(store_move(&s, volume, home, &e));
-    again(); /* by the folder that it had */
+    reopen_store(); /* by the folder that it had */
     (void)snprintf(other, sizeof other, "%s/replicas/%s%s", volume, s.site, strrchr(home, '/'));
     assert_string_equal(s.folder, other);
     assert_int_equal(files("qcow2"), 0);
@@ -333,7 +334,7 @@ static void who_works_there_is_named(void **unused)
     (void)unused;
     refused(store_open(&other, m.folder, true, &e), RC_BUSY, "is held by");
     step(10, 0);
-    ok(store_look(&other, m.folder, &e));
+    ok(store_open_readonly(&other, m.folder, &e));
     assert_int_equal(other.newest, 1);
     assert_string_equal(other.name, "web1");
     assert_string_equal(other.site, "paris");
@@ -348,68 +349,69 @@ static void a_vm_is_given_for_the_wish_that_stands(void **unused)
     char *xml = NULL;
 
     (void)unused;
-    refused(store_wish(&s, &e), RC_NOT_FOUND, "no complete recovery point");
+    refused(store_request_failover(&s, &e), RC_NOT_FOUND, "no complete recovery point");
     step(10, 5);
-    ok(store_wish(&s, &e));
+    ok(store_request_failover(&s, &e));
     first = s.wish;
-    ok(store_wish(&s, &e)); /* another command goes on with it */
+    ok(store_request_failover(&s, &e)); /* another command goes on with it */
     assert_int_equal(s.wish, first);
-    refused(store_check_given(&s, first, &e), RC_REFUSED, "the primary site must first confirm");
-    ok(store_call_off(&s, &e));
-    refused(store_give(&s, first, &(struct store_gift){.ran = true}, &e), RC_REFUSED, "was cancelled");
+    refused(store_check_released(&s, first, &e), RC_REFUSED, "the primary site must first confirm");
+    ok(store_cancel_failover(&s, &e));
+    refused(store_record_release(&s, first, &(struct store_release){.ran = true}, &e), RC_REFUSED,
+            "was cancelled");
 
-    ok(store_wish(&s, &e));
+    ok(store_request_failover(&s, &e));
     assert_true(s.wish > first);
-    refused(store_give(&s, first, &(struct store_gift){.ran = true}, &e), RC_REFUSED,
+    refused(store_record_release(&s, first, &(struct store_release){.ran = true}, &e), RC_REFUSED,
             "was cancelled"); /* heard late */
     step(10, 1);
-    ok(store_give(&s, s.wish, &(struct store_gift){.ran = true}, &e));
-    again();
+    ok(store_record_release(&s, s.wish, &(struct store_release){.ran = true}, &e));
+    reopen_store();
     assert_true(s.wanted == WANTED_GIVEN && s.ran);
-    ok(store_check_given(&s, s.wish, &e));
-    refused(store_check_given(&s, first, &e), RC_REFUSED, "was cancelled");
+    ok(store_check_released(&s, s.wish, &e));
+    refused(store_check_released(&s, first, &e), RC_REFUSED, "was cancelled");
 
     /* Its own site sends more: somebody there has started it by his word. */
     step(10, 1);
-    refused(store_check_given(&s, s.wish, &e), RC_REFUSED, "was cancelled");
-    ok(store_wish(&s, &e));
-    ok(store_give(&s, s.wish, &(struct store_gift){.ran = false}, &e));
+    refused(store_check_released(&s, s.wish, &e), RC_REFUSED, "was cancelled");
+    ok(store_request_failover(&s, &e));
+    ok(store_record_release(&s, s.wish, &(struct store_release){.ran = false}, &e));
     ok(store_take_over(&s, 0, &xml, &e));
     free(xml);
-    ok(store_check_given(&s, s.wish, &e)); /* repeated */
-    refused(store_call_off(&s, &e), RC_REFUSED, "was failed over to the replica site");
+    ok(store_check_released(&s, s.wish, &e)); /* repeated */
+    refused(store_cancel_failover(&s, &e), RC_REFUSED, "was failed over to the replica site");
 }
 
 /* C6, H1: what it had in memory comes by that wish, too, and belongs to no other one. */
 static void memory_comes_by_the_wish_that_stands(void **unused)
 {
     static const char sum[] = "0123456789abcdef0123456789abcdef";
-    const struct store_gift gift = {.ran = true, .memory = true};
+    const struct store_release gift = {.ran = true, .memory = true};
     char path[STORE_PATH];
     uint64_t first, at;
     FILE *f;
 
     (void)unused;
     step(10, 5);
-    ok(store_wish(&s, &e));
+    ok(store_request_failover(&s, &e));
     first = s.wish;
-    refused(store_give(&s, first, &gift, &e), RC_REFUSED, "has not arrived");
+    refused(store_record_release(&s, first, &gift, &e), RC_REFUSED, "has not arrived");
     ok(store_memory_offer(&s, first, 4, path, &at, &e));
     assert_int_equal(at, 0);
     f = fopen(path, "w");
     assert_true(f != NULL && fputs("life", f) >= 0 && fclose(f) == 0);
-    ok(store_memory_take(&s, first, sum, &e));
+    ok(store_memory_commit(&s, first, sum, &e));
     ok(store_memory_offer(&s, first, 4, path, &at, &e)); /* its "done" was lost */
     assert_int_equal(at, 4);
-    ok(store_give(&s, first, &gift, &e));
-    again();
+    ok(store_record_release(&s, first, &gift, &e));
+    reopen_store();
     assert_string_equal(s.memory, sum);
 
-    ok(store_call_off(&s, &e)); /* it goes on where it was, and writes to its disks */
+    ok(store_cancel_failover(&s, &e)); /* it goes on where it was, and writes to its disks */
     assert_int_equal(access(path, F_OK), -1);
     refused(store_memory_offer(&s, first, 4, path, &at, &e), RC_REFUSED, "was cancelled");
-    ok(store_wish(&s, &e));
-    refused(store_give(&s, s.wish, &gift, &e), RC_REFUSED, "has not arrived");
+    ok(store_request_failover(&s, &e));
+    refused(store_record_release(&s, s.wish, &gift, &e), RC_REFUSED, "has not arrived");
 }
 
 /* ---- what is not taken ---- */
@@ -433,7 +435,7 @@ static int send_bad(void (*spoil)(char *bytes, size_t len))
     f = fopen(path, "we");
     assert_int_equal(fwrite(bytes, 1, len, f), len);
     assert_int_equal(fclose(f), 0);
-    return store_take(&s, m.point, 0, &e);
+    return store_commit_delta(&s, m.point, 0, &e);
 }
 
 static void in_the_middle(char *bytes, size_t len)
@@ -540,7 +542,7 @@ static void a_comparison_goes_on_with_what_came(void **unused)
     model_step(&m, 40, 0);
     ok(model_send_part(&m, &s, 0, 0, 2, false, &e));
     ok(store_sums(&s, "vda", 0, 64, sums, &e));
-    again();
+    reopen_store();
     assert_int_equal(s.coming, 1);
     model_step(&m, 10, 10);
     ok(model_send_compared(&m, &s, sums, &e));
@@ -563,7 +565,7 @@ static void a_disk_that_was_carried_here_is_compared(void **unused)
     assert_int_equal(fclose(f), 0);
     refused(store_seed(&s, "../a", file, &e), RC_BAD_INPUT, "not a valid disk name");
     ok(store_seed(&s, "vda", file, &e));
-    again();
+    reopen_store();
     assert_int_equal(s.newest, 0);
     refused(store_offer(&s, 1, 0, 1, MIB, path, &at, &e), RC_REFUSED, "out of order");
     refused(store_offer(&s, s.coming + 1, 0, 0, MIB, path, &at, &e), RC_REFUSED, "out of order");

@@ -25,7 +25,7 @@ static char *define(const char *devices, const char *others)
                    "<name>web1</name><uuid>0b1c2d3e-0001-4a5b-8c6d-7e8f90a1b2c3</uuid>"
                    "<memory unit='MiB'>512</memory><vcpu>2</vcpu>%s<devices>%s</devices></domain>",
                    others, devices);
-    if (store_definition(xml, disks, 2, &made, &e) != RC_OK) {
+    if (store_sanitize_definition(xml, disks, 2, &made, &e) != RC_OK) {
         fail_msg("%s", e.msg);
     }
     (void)snprintf(out, sizeof out, "%s", made);
@@ -145,10 +145,10 @@ static void what_is_no_definition_is_refused(void **unused)
 
     (void)unused;
     for (unsigned i = 0; i < sizeof bad / sizeof *bad; i++) {
-        assert_int_equal(store_definition(bad[i], disks, 2, &out, &e), RC_BAD_INPUT);
+        assert_int_equal(store_sanitize_definition(bad[i], disks, 2, &out, &e), RC_BAD_INPUT);
         assert_null(out);
     }
-    assert_int_equal(store_definition(NULL, disks, 2, &out, &e), RC_NOT_FOUND);
+    assert_int_equal(store_sanitize_definition(NULL, disks, 2, &out, &e), RC_NOT_FOUND);
 }
 
 int main(void)

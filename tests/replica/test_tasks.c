@@ -22,11 +22,11 @@ static int begin(void **state)
 
 static struct task *wait_for_one(struct tasks *t)
 {
-    struct task *one = tasks_ended(t);
+    struct task *one = tasks_next_finished(t);
 
     for (unsigned ms = 0; one == NULL && ms < 10000; ms++) {
         (void)usleep(1000);
-        one = tasks_ended(t);
+        one = tasks_next_finished(t);
     }
     assert_non_null(one);
     return one;
@@ -59,7 +59,7 @@ static void ends_are_heard(void **state)
         assert_true(one->news.copying);
         one->kind = TASK_NONE;
     }
-    assert_null(tasks_ended(t));
+    assert_null(tasks_next_finished(t));
 }
 
 static int hang(struct task *t, void *ctx)
@@ -98,10 +98,10 @@ static void connections_have_a_bound(void **state)
 {
     struct tasks *t = *state;
 
-    for (unsigned i = 0; i < TASKS_LINES; i++) {
-        assert_non_null(tasks_new(t, TASK_LINE));
+    for (unsigned i = 0; i < TASKS_CONNECTIONS; i++) {
+        assert_non_null(tasks_new(t, TASK_CONNECTION));
     }
-    assert_null(tasks_new(t, TASK_LINE));
+    assert_null(tasks_new(t, TASK_CONNECTION));
     assert_non_null(tasks_new(t, TASK_CYCLE)); /* this node's own VMs are not held up by them */
 }
 

@@ -91,9 +91,9 @@ static int answer(struct site *s, struct wire *w, uint8_t *data, uint8_t *wanted
     message_put_number(back, "seed", message_number(m, "seed"));
     json_object_put(m);
     if (s->busy_ms > 0) {
-        assert_int_equal(wire_busy(w, NULL), RC_OK);
+        assert_int_equal(wire_start_keepalive(w, NULL), RC_OK);
         (void)usleep(s->busy_ms * 1000);
-        wire_idle(w);
+        wire_stop_keepalive(w);
     }
     return wire_send(w, back, NULL, &s->e);
 }

@@ -107,7 +107,7 @@ void play_where(struct rig *r, char **w, unsigned n)
     if (vm == NULL) {
         die("no VM", w[0]);
     }
-    n = outlook_where(r->s, &r->w, vm, rank);
+    n = outlook_rank_nodes(r->s, &r->w, vm, rank);
     for (const struct node_rank *k = rank; k < rank + n; k++) {
         printf("    rank %u: %s, CPU %u %%, %llu MiB free, %d may fail%s%s\n", k->rank,
                r->s->node[k->node].name, k->rating.cpu_percent, (unsigned long long)k->rating.free_mib,

@@ -7,7 +7,7 @@
 
 static FILE *file;
 static struct base base;
-static struct replica replica;
+static struct local_state local;
 static struct trail trail;
 static struct history_row row;
 
@@ -18,7 +18,7 @@ static void no_log(void *ctx, enum log_level level, const char *text)
     (void)text;
 }
 
-static int add(void *ctx, const struct history_row *r)
+static int write_row(void *ctx, const struct history_row *r)
 {
     (void)ctx;
     fprintf(file, "%" PRId64 "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t%s\t%s\t%s\t%s\t%s\n", r->time_ms,
@@ -30,14 +30,14 @@ bool rows_open(const char *path)
 {
     file = fopen(path, "w");
     base.p.client.log = no_log;
-    base.p.store.history_add = add;
-    trail_init(&trail, &base, &replica);
+    base.p.store.history_add = write_row;
+    trail_init(&trail, &base, &local);
     return file != NULL;
 }
 
 void rows_before(struct state *s, const struct event *e)
 {
-    replica.st = s;
+    local.st = s;
     if (file != NULL) {
         trail_begin(&trail, e, &row);
     }

@@ -15,7 +15,7 @@ static unsigned n;
 static uint64_t at;
 
 /* What service/view_object.c shows of it in a list. */
-static struct hash look(const struct state *s, const struct vm *vm)
+static struct hash hash_vm_view(const struct state *s, const struct vm *vm)
 {
     char why[TEXT_SIZE] = "", text[6 * TEXT_SIZE];
     struct hash none = {0, 0};
@@ -36,7 +36,7 @@ void shown_before(const struct state *s)
     seen = calloc(s->vms + 1, sizeof *seen);
     for (n = 0; seen != NULL && n < s->vms; n++) {
         memcpy(seen[n].name, s->vm[n]->name, NAME_SIZE);
-        seen[n].what = look(s, s->vm[n]);
+        seen[n].what = hash_vm_view(s, s->vm[n]);
     }
     at = s->index;
 }
@@ -49,7 +49,7 @@ const char *shown_after(const struct state *s)
     for (unsigned i = 0; i < n && !state_all_touched_since(s, at); i++) {
         const struct vm *vm = state_vm(s, seen[i].name);
 
-        if (vm == NULL || (!vm_is_touched_since(vm, at) && !hash_eq(look(s, vm), seen[i].what))) {
+        if (vm == NULL || (!vm_is_touched_since(vm, at) && !hash_eq(hash_vm_view(s, vm), seen[i].what))) {
             (void)snprintf(wrong, sizeof wrong, "VM '%s' has changed, and was not touched", seen[i].name);
         }
     }

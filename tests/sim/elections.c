@@ -42,7 +42,8 @@ static const struct cluster {
 static struct host *coordinator(void)
 {
     for (int i = 0; i < sim.n; i++) {
-        if (!sim.hosts[i].broken && sim.hosts[i].sh != NULL && replica_leads(&sim.hosts[i].sh->replica)) {
+        if (!sim.hosts[i].broken && sim.hosts[i].sh != NULL &&
+            local_state_is_coordinator(&sim.hosts[i].sh->replica)) {
             return &sim.hosts[i];
         }
     }

@@ -84,7 +84,7 @@ void witness_open(struct node *n)
     }
 }
 
-static void land(struct wio *io, bool torn)
+static void complete_io(struct wio *io, bool torn)
 {
     uint64_t len = torn ? draw(io->len / SECTOR) * SECTOR : io->len;
     struct wit_label l;
@@ -159,7 +159,7 @@ void witness_io(struct node *n, const struct journal_action *a)
 }
 
 /* What the node thinks of it, when that has changed. */
-static void tell(struct node *n)
+static void trace_witness_state(struct node *n)
 {
     const struct journal_member *m = jvoters_find(journal_members(n->j), JOURNAL_WITNESS_ID);
     struct journal_witness_status s;
@@ -188,7 +188,7 @@ void witness_item(struct item *item)
     if (!item->landed) {
         if (sim.witness && item->life == n->witness_life && (io->ok || chance(500)) &&
             (!gone || chance(500))) {
-            land(io, gone && io->write && chance(500));
+            complete_io(io, gone && io->write && chance(500));
         }
         item->landed = true;
         item->at = sim.now + draw(3);
@@ -208,7 +208,7 @@ void witness_item(struct item *item)
         node_step(n, &ev);
         if (n->up) {
             sim.stats.witness_taken += n->j->role == JOURNAL_SEARCH && jlog_last(&n->j->log) > last;
-            tell(n);
+            trace_witness_state(n);
         }
         if (n->up && journal_witness_favours(n->j) != n->witness_favours) { /* corosync hears of it */
             n->witness_favours = !n->witness_favours;

@@ -297,7 +297,7 @@ static void leave_there(struct agent *a)
 }
 
 /* That host forgets it, and then it is ours. */
-static void take(struct agent *a)
+static void take_over_vm(struct agent *a)
 {
     struct vm_world *w = &sim.vm[a->vm];
 
@@ -312,7 +312,7 @@ static void take(struct agent *a)
 }
 
 /* Looks at both ends, and brings it to one of them; true: it lives there, and nothing was tried yet. */
-static bool settle(struct agent *a, bool may_begin)
+static bool resolve_migration(struct agent *a, bool may_begin)
 {
     struct vm_world *w = &sim.vm[a->vm];
     bool lives = !w->out.moved && abroad_has(w), arrived = w->q[a->host] == Q_PAUSED;
@@ -327,7 +327,7 @@ static bool settle(struct agent *a, bool may_begin)
     } else if (lives || (w->out.moved && !arrived)) {
         leave_there(a);
     } else if (arrived || whole) {
-        take(a);
+        take_over_vm(a);
     } else {
         agent_failed(a, "that host has forgotten it, and its copy here is not whole");
     }
@@ -386,13 +386,13 @@ bool abroad_goes_on(struct agent *a)
         return false;
     }
     if (stage == 0) {
-        return settle(a, !a->stays) && come_begins(a);
+        return resolve_migration(a, !a->stays) && come_begins(a);
     }
     if (stage == 1) {
         come_ends(a);
         return true;
     }
-    (void)settle(a, false);
+    (void)resolve_migration(a, false);
     return false;
 }
 

@@ -257,7 +257,7 @@ void check_save(const struct agent *a)
     const struct host *h = &sim.hosts[a->host];
 
     if (h->session == a->session && h->sh != NULL && !h->daemon_paused && !a->cancelled &&
-        replica_is_current(&h->sh->replica) && state_job(h->sh->replica.st, a->job) == NULL) {
+        local_state_is_current(&h->sh->replica) && state_job(h->sh->replica.st, a->job) == NULL) {
         fail("S7: %s saves %s for job %llu, which is over", h->name, sim.vm[a->vm].name,
              (unsigned long long)a->job);
     }
@@ -499,9 +499,9 @@ static void check_overlooked(struct host *h)
     struct world w;
     char text[512];
 
-    if (!replica_leads(&h->sh->replica) || !replica_is_current(&h->sh->replica) || h->sh->decider.dirty ||
-        h->sh->replica.applied < h->sh->decider.decided || !journal_members_settled(h->sh->replica.j) ||
-        sim.now % 8 != 0 ||
+    if (!local_state_is_coordinator(&h->sh->replica) || !local_state_is_current(&h->sh->replica) ||
+        h->sh->decider.dirty || h->sh->replica.applied < h->sh->decider.decided ||
+        !journal_members_settled(h->sh->replica.j) || sim.now % 8 != 0 ||
         (sim.flipped && h->id == sim.flip)) { /* A14: no entry has told of what changed there */
         return;
     }
@@ -592,7 +592,7 @@ void check_daemon(struct host *h)
 void check_leaves(const struct host *h)
 {
     const struct shell *sh = h->sh;
-    const struct node *n = replica_self(&sh->replica);
+    const struct node *n = local_state_self(&sh->replica);
     bool empty = sh->departure.said_ms == 0; /* it may have been refused */
 
     if (!sh->base.leaving || !journal_is_open(sh->replica.j) || sh->base.now >= sh->base.leave_ms ||

@@ -219,7 +219,7 @@ void fool_decides(struct host *h)
     (void)h;
     for (int i = 0; i < sim.n; i++) {
         h = &sim.hosts[i];
-        if (h->sh == NULL || h->inside || !replica_leads(&h->sh->replica) || !daemon_enter(h)) {
+        if (h->sh == NULL || h->inside || !local_state_is_coordinator(&h->sh->replica) || !daemon_enter(h)) {
             continue;
         }
         if (shell_enter(h->sh)) {

@@ -138,7 +138,8 @@ void guest_look(void)
 {
     for (int i = 0; i < sim.n && guest_is_played(); i++) {
         const struct host *h = &sim.hosts[i];
-        const struct state *st = h->sh != NULL && replica_leads(&h->sh->replica) ? h->sh->replica.st : NULL;
+        const struct state *st =
+            h->sh != NULL && local_state_is_coordinator(&h->sh->replica) ? h->sh->replica.st : NULL;
 
         for (unsigned k = 0; st != NULL && k < st->rules; k++) {
             if (st->rule[k]->kind == RULE_GUESTS) {

@@ -117,7 +117,7 @@ static void shut_down(struct host *h)
 /* N7: its shutdown has failed, so the node stays drained until it boots, or for 15 minutes. */
 static bool failed_to_shut_down(const struct host *h)
 {
-    const struct node *n = h->sh != NULL ? replica_self(&h->sh->replica) : NULL;
+    const struct node *n = h->sh != NULL ? local_state_self(&h->sh->replica) : NULL;
 
     return n != NULL && h->shutdown_at == 0 &&
            (n->sleep.state == SLEEP_OFF || n->sleep.state == SLEEP_WAKING);
@@ -167,7 +167,7 @@ static bool asks_to_balance(struct event *e, const struct host *h)
         return false;
     }
     e->kind = EV_CMD_VM_MIGRATE;
-    return balance_fill(&advice, e) == 0;
+    return balance_fill_event(&advice, e) == 0;
 }
 
 bool load_wish(struct event *e, const struct host *h)

@@ -277,7 +277,7 @@ static const struct shell *ruler(void)
     for (int i = 0; i < sim.n; i++) {
         const struct shell *sh = sim.hosts[i].sh;
 
-        if (sh != NULL && replica_leads(&sh->replica) && replica_is_current(&sh->replica) &&
+        if (sh != NULL && local_state_is_coordinator(&sh->replica) && local_state_is_current(&sh->replica) &&
             sh->replica.st->index == sim.newest_index && journal_members_settled(sh->replica.j)) {
             return sh;
         }
@@ -502,7 +502,7 @@ static void force(void)
                 h->sh->replica.st->index; /* who is left alone goes on from there in this very call, … */
             h->countdown = 0;             /* … and dies later: what is lost is not known before its end */
             rc = shell_force(h->sh, named, stale_locks(h) ? named : 0, "root", &err);
-            sim.newest_index = replica_leads(&h->sh->replica) ? sim.newest_index : newest;
+            sim.newest_index = local_state_is_coordinator(&h->sh->replica) ? sim.newest_index : newest;
             trace("%s: quorum force: %s%s%s", h->name, rc_key(rc), rc ? ": " : "", rc ? err.msg : "");
             sim.stats.forces_asked += rc == 0;
             stay_away(rc == 0 ? named : 0);

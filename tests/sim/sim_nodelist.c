@@ -143,7 +143,7 @@ void nodelist_renew(struct host *h)
     for (int i = 0; i < sim.n; i++) {
         const struct host *from = &sim.hosts[i];
 
-        if (from->sh != NULL && !from->old_line && replica_is_current(&from->sh->replica)) {
+        if (from->sh != NULL && !from->old_line && local_state_is_current(&from->sh->replica)) {
             h->nodelist.file = from->nodelist.file;
         }
     }

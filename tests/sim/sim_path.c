@@ -34,7 +34,7 @@ uint64_t path_cold_starts(void)
 static struct host *coordinator(void)
 {
     for (int i = 0; i < sim.n; i++) {
-        if (sim.hosts[i].sh != NULL && replica_leads(&sim.hosts[i].sh->replica)) {
+        if (sim.hosts[i].sh != NULL && local_state_is_coordinator(&sim.hosts[i].sh->replica)) {
             return &sim.hosts[i];
         }
     }
@@ -62,7 +62,7 @@ static bool vm_is_well(const struct state *st, const struct vm_world *w, char *w
                  vm != NULL ? vm->error : "");
     } else if (w->lied) {
         snprintf(why, size, "%s was exempted from the checks", w->name);
-    } else if (copy_is_mirrored(w) || (vm != NULL && vm->copy != NULL && !copy_has_later(vm->copy))) {
+    } else if (copy_is_mirrored(w) || (vm != NULL && vm->copy != NULL && !copy_has_postponed(vm->copy))) {
         snprintf(why, size, "D3: a disk copy of %s is not cleaned up", w->name);
     } else if (vm != NULL && vm->saved.tag != 0 && !w->at_site) {
         snprintf(why, size, "S7: a saved state of %s is left", w->name);
@@ -128,7 +128,7 @@ bool path_is_over(const struct path *p)
     const struct state *st = shell_state(run.coordinator->sh);
 
     for (unsigned i = 0; i < st->vms; i++) {
-        if (st->vm[i]->op != 0 || st->vm[i]->job != 0 || copy_is_due(st, st->vm[i])) {
+        if (st->vm[i]->op != 0 || st->vm[i]->job != 0 || copy_cleanup_is_due(st, st->vm[i])) {
             return false;
         }
     }

@@ -45,7 +45,7 @@ void check_heard(struct host *h)
  * postpones the end of its lease to listen; with a watchdog it needs an answered heartbeat first (W1). */
 void check_called_off(struct host *h)
 {
-    bool back = journal_is_open(h->sh->replica.j) && h->sh->base.now < lease_begin_ms(&h->sh->lease);
+    bool back = journal_is_open(h->sh->replica.j) && h->sh->base.now < lease_stop_due_ms(&h->sh->lease);
 
     if (journal_is_open(h->sh->replica.j)) {
         h->word_at = (journal_heard_ms(h->sh->replica.j) - h->clock_base) * MS;
@@ -93,7 +93,7 @@ static bool served(const struct host *h)
         const struct host *lead = &sim.hosts[i];
 
         if (lead->net.ring == net->ring && lead->net.joined && lead->sh != NULL && !lead->paused &&
-            !lead->daemon_paused && replica_leads(&lead->sh->replica) && can_commit(lead)) {
+            !lead->daemon_paused && local_state_is_coordinator(&lead->sh->replica) && can_commit(lead)) {
             return true;
         }
     }
@@ -151,7 +151,7 @@ void check_needed(const struct host *h, int vm)
 /* Later than the option says where corosync is slow: half of the time is left when it has spoken. */
 static uint64_t bound_us(const struct host *h)
 {
-    uint64_t all = replica_known(&h->sh->replica)->opt.no_quorum_timeout_ms * MS,
+    uint64_t all = local_state_last_known(&h->sh->replica)->opt.no_quorum_timeout_ms * MS,
              ring = sim.ring_us + 2 * SECOND;
 
     return ring > all / 2 ? ring + all / 2 : all;
@@ -161,7 +161,8 @@ static uint64_t bound_us(const struct host *h)
  * killed. */
 void check_asked(const struct host *h, const struct agent *a)
 {
-    uint64_t all = replica_known(&h->sh->replica)->opt.no_quorum_timeout_ms * MS, bound = bound_us(h);
+    uint64_t all = local_state_last_known(&h->sh->replica)->opt.no_quorum_timeout_ms * MS,
+             bound = bound_us(h);
     uint64_t now = (daemon_clock_ms(h) - h->clock_base) * MS;
 
     if (h->sh->pulse.bound) {
@@ -179,7 +180,7 @@ void check_asked(const struct host *h, const struct agent *a)
 static bool may_stand(const struct host *h, int vm)
 {
     return sim.vm[vm].q[h->id] == Q_PAUSED && !h->sh->pulse.bound &&
-           replica_known(&h->sh->replica)->opt.no_quorum == NO_QUORUM_PAUSE;
+           local_state_last_known(&h->sh->replica)->opt.no_quorum == NO_QUORUM_PAUSE;
 }
 
 /* W5: only on the node that the VM is assigned to, as far as any node has applied. */
@@ -214,7 +215,7 @@ void check_ended(struct host *h)
     }
     for (int vm = 0; vm < sim.vms; vm++) {
         if (((sim.vm[vm].unmarked & NODE_BIT(h->id + 1)) != 0 || sim.vm[vm].lied) &&
-            state_vm(replica_known(&h->sh->replica), sim.vm[vm].name) == NULL) {
+            state_vm(local_state_last_known(&h->sh->replica), sim.vm[vm].name) == NULL) {
             /* The journal that named it is lost, and nothing else tells that it is the cluster's; or it was
              * removed, as its host was said to be off. */
             continue;
@@ -222,7 +223,7 @@ void check_ended(struct host *h)
         /* What another node's migration or an earlier daemon's agent brings meanwhile has its own time. */
         if (sim.vm[vm].q[h->id] != Q_NONE && !may_stand(h, vm) &&
             (sim.vm[vm].by_hand & NODE_BIT(h->id + 1)) == 0 && sim.now - sim.vm[vm].came[h->id] > bound) {
-            if (!h->libvirt && state_vm(replica_known(&h->sh->replica), sim.vm[vm].name) == NULL) {
+            if (!h->libvirt && state_vm(local_state_last_known(&h->sh->replica), sim.vm[vm].name) == NULL) {
                 h->excused = true; /* a QEMU whose mark libvirt cannot tell is anybody's */
                 return;
             }

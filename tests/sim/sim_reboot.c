@@ -147,7 +147,7 @@ static void drains(struct host *h)
         if (sim.reboot.beside == BESIDE_DIES) {
             goes_off(other);
         }
-        sim.reboot.blind = inventory_owed(&h->sh->inventory) || may_still_copy(h);
+        sim.reboot.blind = inventory_has_unseen_vms(&h->sh->inventory) || may_still_copy(h);
         is_asked(h);
     } else if (sim.now > sim.reboot.until) {
         sim.phase = PHASE_DONE;

@@ -169,7 +169,7 @@ void update_look(void)
     for (int i = 0; i < sim.n && update_is_played(); i++) {
         struct host *h = &sim.hosts[i];
         const struct state *st =
-            h->sh != NULL && replica_is_current(&h->sh->replica) ? h->sh->replica.st : NULL;
+            h->sh != NULL && local_state_is_current(&h->sh->replica) ? h->sh->replica.st : NULL;
 
         if (st != NULL && rolling_running(st) != NULL && st->rolling.node == (uint32_t)i + 1) {
             check_stops(st);

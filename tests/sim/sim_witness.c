@@ -490,11 +490,11 @@ bool lun_settled(char *why, size_t size)
         const struct journal_members *m;
         unsigned nodes, votes = 0;
 
-        if (sh == NULL || !replica_leads(&sh->replica)) {
+        if (sh == NULL || !local_state_is_coordinator(&sh->replica)) {
             continue;
         }
-        if (sh->replica.st->witness.removing ||
-            replica_has_member(&sh->replica, JOURNAL_WITNESS_ID) != (sh->replica.st->witness.index != 0)) {
+        if (sh->replica.st->witness.removing || local_state_has_member(&sh->replica, JOURNAL_WITNESS_ID) !=
+                                                    (sh->replica.st->witness.index != 0)) {
             snprintf(why, size, "A12: the witness is being added or removed");
             return false;
         }

@@ -36,7 +36,7 @@ static struct domain_vm d;
 static struct errs all;
 static char said[4096];
 
-static int take(const char *xml, struct admission in)
+static int admit_xml(const char *xml, struct admission in)
 {
     int rc;
 
@@ -53,14 +53,14 @@ static void becomes(const char *xml, const char *before, const char *after, cons
 {
     char *once;
 
-    assert_int_equal(take(xml, (struct admission){.name = NULL}), 0);
+    assert_int_equal(admit_xml(xml, (struct admission){.name = NULL}), 0);
     if (strstr(d.domain.xml, after) == NULL || strstr(d.domain.xml, before) != NULL ||
         strstr(said, words) == NULL) {
         fail_msg("it said '%s' and made '%s'", said, d.domain.xml);
     }
     once = strdup(d.domain.xml);
     domain_vm_fini(&d);
-    assert_int_equal(take(once, (struct admission){.name = NULL}), 0);
+    assert_int_equal(admit_xml(once, (struct admission){.name = NULL}), 0);
     assert_string_equal(said, "");
     assert_string_equal(d.domain.xml, once);
     domain_vm_fini(&d);
@@ -70,7 +70,7 @@ static void becomes(const char *xml, const char *before, const char *after, cons
 /* Byte for byte as it was given. */
 static void stays(const char *xml)
 {
-    assert_int_equal(take(xml, (struct admission){.name = NULL}), 0);
+    assert_int_equal(admit_xml(xml, (struct admission){.name = NULL}), 0);
     assert_string_equal(said, "");
     assert_string_equal(d.domain.xml, xml);
     domain_vm_fini(&d);
@@ -78,7 +78,7 @@ static void stays(const char *xml)
 
 static void refused(const char *xml, const char *words)
 {
-    assert_int_not_equal(take(xml, (struct admission){.name = NULL}), 0);
+    assert_int_not_equal(admit_xml(xml, (struct admission){.name = NULL}), 0);
     domain_vm_fini(&d);
     assert_int_equal(all.n, 1);
     if (strstr(all.v[0].msg, words) == NULL) {
@@ -121,7 +121,7 @@ static void a_path_becomes_the_volumes(void **unused)
     refused(HEAD DISK(NONE, "/var/lib/libvirt/images/") "</domain>", "not on a shared volume");
     refused(HEAD DISK(NONE, "/var/lib/libvirt/images") "</domain>", "not on a shared volume");
     refused(HEAD DISK(NONE, "images/a") "</domain>", "not on a shared volume");
-    assert_int_equal(take(HEAD DISK(NONE, "/srv/a") "</domain>", (struct admission){.volumes = 3}), 0);
+    assert_int_equal(admit_xml(HEAD DISK(NONE, "/srv/a") "</domain>", (struct admission){.volumes = 3}), 0);
     assert_string_equal(d.disk[0].path, VOLUMES "/all/srv/a");
     domain_vm_fini(&d);
 }
@@ -133,21 +133,23 @@ static void a_path_becomes_the_volumes(void **unused)
 static void a_block_device_stays_one(void **unused)
 {
     (void)unused;
-    assert_int_equal(
-        take(HEAD BLOCK("block", "dev='/dev/vg_san/web1'") "</domain>", (struct admission){.volumes = 4}), 0);
+    assert_int_equal(admit_xml(HEAD BLOCK("block", "dev='/dev/vg_san/web1'") "</domain>",
+                               (struct admission){.volumes = 4}),
+                     0);
     assert_string_equal(said, "");
     assert_string_equal(d.disk[0].path, "/dev/vg_san/web1");
     domain_vm_fini(&d);
-    assert_int_equal(take(HEAD "<os firmware='efi'/>" BLOCK("file", "file='/dev/vg_san/web1'") "</domain>",
-                          (struct admission){.volumes = 4}),
+    assert_int_equal(admit_xml(HEAD
+                               "<os firmware='efi'/>" BLOCK("file", "file='/dev/vg_san/web1'") "</domain>",
+                               (struct admission){.volumes = 4}),
                      0);
     assert_non_null(strstr(said, "disk 'vda' now has type='block'"));
     assert_non_null(strstr(d.domain.xml, "<source dev=\"/dev/vg_san/web1\"/>"));
     assert_non_null(strstr(d.domain.xml, VOLUMES "/images/firmware/web1-"));
     domain_vm_fini(&d);
-    assert_int_not_equal(
-        take(HEAD BLOCK("block", "dev='/dev/vg_san/../sda'") "</domain>", (struct admission){.volumes = 4}),
-        0);
+    assert_int_not_equal(admit_xml(HEAD BLOCK("block", "dev='/dev/vg_san/../sda'") "</domain>",
+                                   (struct admission){.volumes = 4}),
+                         0);
     assert_non_null(
         strstr(all.v[0].msg, "block device '/dev/vg_san/../sda' does not belong to any cluster volume"));
     assert_non_null(strstr(all.v[0].hint, "volume add NAME --type device --source"));
@@ -160,7 +162,7 @@ static void a_block_device_stays_one(void **unused)
 
 static void refused_served(const char *xml, const char *words, const char *hint)
 {
-    assert_int_not_equal(take(xml, (struct admission){.volumes = 7}), 0);
+    assert_int_not_equal(admit_xml(xml, (struct admission){.volumes = 7}), 0);
     if (strstr(all.v[0].msg, words) == NULL || strstr(all.v[0].hint, hint) == NULL) {
         fail_msg("it said '%s', '%s'", all.v[0].msg, all.v[0].hint);
     }
@@ -172,13 +174,14 @@ static void a_servers_disk_is_on_its_volume(void **unused)
 {
     (void)unused;
     assert_int_equal(
-        take(HEAD "<os firmware='efi'/>" SERVED(NONE RBD) "</domain>", (struct admission){.volumes = 7}), 0);
+        admit_xml(HEAD "<os firmware='efi'/>" SERVED(NONE RBD) "</domain>", (struct admission){.volumes = 7}),
+        0);
     assert_string_equal(d.disk[1].path, "rbd:vms/web1");
     assert_non_null(strstr(d.domain.xml, "<host name=\"mon1\" port=\"6789\"/>"));
     assert_non_null(strstr(d.domain.xml, VOLUMES "/images/firmware/web1-"));
     domain_vm_fini(&d);
-    assert_int_equal(take(HEAD SERVED(NBD("<host name='Storage' port='10809'/>")) "</domain>",
-                          (struct admission){.volumes = 7}),
+    assert_int_equal(admit_xml(HEAD SERVED(NBD("<host name='Storage' port='10809'/>")) "</domain>",
+                               (struct admission){.volumes = 7}),
                      0);
     assert_string_equal(d.disk[0].path, "nbd:storage/web1");
     assert_non_null(strstr(said, "disk 'vda' had no cache mode and now has cache='none'"));
@@ -232,8 +235,8 @@ static void what_firmware_keeps_goes_with_the_vm(void **unused)
                "/v/mine.fd</nvram></os>" DISK(NONE, VOLUMES "/v/a") "</domain>");
     stays(HEAD "<os><loader type='pflash' stateless='yes'/></os>" DISK(NONE, VOLUMES "/v/a") "</domain>");
     refused(HEAD "<os firmware='efi'/></domain>", "no file in which to store its UEFI variables");
-    assert_int_not_equal(take(HEAD "<os firmware='efi'/>" DISK(NONE, VOLUMES "/v/a") "</domain>",
-                              (struct admission){.has_old_nodes = true}),
+    assert_int_not_equal(admit_xml(HEAD "<os firmware='efi'/>" DISK(NONE, VOLUMES "/v/a") "</domain>",
+                                   (struct admission){.has_old_nodes = true}),
                          0);
     domain_vm_fini(&d);
 }
@@ -271,14 +274,14 @@ static void a_missing_mac_address_is_drawn_and_kept(void **unused)
                    card);
     becomes(xml, "<mac/>", "<interface type=\"bridge\"><mac address=\"52:54:00:",
             "network card 3 had no MAC address and was assigned");
-    assert_int_equal(take(xml, (struct admission){.draft = true}), 0);
+    assert_int_equal(admit_xml(xml, (struct admission){.draft = true}), 0);
     assert_null(strstr(d.domain.xml, "bridge\"><mac"));
     assert_non_null(strstr(said, "network card 1 has no MAC address and will be assigned"));
     domain_vm_fini(&d);
 
     /* Those that others have are left out, and its own. */
     (void)snprintf(xml, sizeof xml, HEAD "<devices>%s%s%s</devices></domain>", card, card, card);
-    assert_int_equal(take(xml, (struct admission){.draft = true}), 0);
+    assert_int_equal(admit_xml(xml, (struct admission){.draft = true}), 0);
     adapt_macs(&d.domain, other, 2, &chance, &lines);
     assert_int_equal(domain_renew(&d.domain), 0);
     for (int i = 0; i < 3; i++) {
@@ -336,7 +339,7 @@ static void what_libvirt_noted_of_a_running_vm_goes(void **unused)
              "dev='tap0'/></interface></devices>%s"
              "<seclabel type='dynamic' model='apparmor' relabel='yes'><label>l</label></seclabel></domain>",
         chosen);
-    assert_int_equal(take(xml, (struct admission){.name = NULL}), 0);
+    assert_int_equal(admit_xml(xml, (struct admission){.name = NULL}), 0);
     for (size_t i = 0; i < sizeof gone / sizeof *gone; i++) {
         if (strstr(d.domain.xml, gone[i]) != NULL || strstr(d.domain.xml, kept[i]) == NULL) {
             fail_msg("%s, %s: %s", gone[i], kept[i], d.domain.xml);
@@ -351,9 +354,9 @@ static void what_libvirt_noted_of_a_running_vm_goes(void **unused)
     stays(xml);
     /* Also what goes is looked at before. */
     assert_int_equal(
-        take(LIVE "<devices><disk type='file'>" NONE "<source file='" VOLUMES
-                  "/v/a'/><backingStore><source file='/base'/></backingStore></disk></devices></domain>",
-             (struct admission){.has_old_nodes = true}),
+        admit_xml(LIVE "<devices><disk type='file'>" NONE "<source file='" VOLUMES
+                       "/v/a'/><backingStore><source file='/base'/></backingStore></disk></devices></domain>",
+                  (struct admission){.has_old_nodes = true}),
         RC_REFUSED);
     domain_vm_fini(&d);
     assert_non_null(strstr(all.v[0].msg, "'/base' is not on a shared volume"));
@@ -362,10 +365,10 @@ static void what_libvirt_noted_of_a_running_vm_goes(void **unused)
 static void all_that_is_in_the_way_is_said(void **unused)
 {
     (void)unused;
-    assert_int_equal(take("<domain type='kvm'><name>a b</name><devices>\n"
-                          "<disk type='file'><driver cache='writeback'/><source file='/x'/></disk>\n"
-                          "<disk type='network'><source protocol='rbd'/></disk></devices></domain>",
-                          (struct admission){.name = NULL}),
+    assert_int_equal(admit_xml("<domain type='kvm'><name>a b</name><devices>\n"
+                               "<disk type='file'><driver cache='writeback'/><source file='/x'/></disk>\n"
+                               "<disk type='network'><source protocol='rbd'/></disk></devices></domain>",
+                               (struct admission){.name = NULL}),
                      RC_BAD_INPUT);
     domain_vm_fini(&d);
     assert_int_equal(all.n, 5);
@@ -386,7 +389,7 @@ static void of_very_many_causes_some_are_counted(void **unused)
         strncat(xml, "<disk type='file'/>", 20);
     }
     strncat(xml, "</devices></domain>", 20);
-    assert_int_equal(take(xml, (struct admission){.name = NULL}), RC_BAD_INPUT);
+    assert_int_equal(admit_xml(xml, (struct admission){.name = NULL}), RC_BAD_INPUT);
     domain_vm_fini(&d);
     assert_int_equal(all.n, ERRS_MAX);
     assert_int_equal(all.more, 30 - ERRS_MAX);
@@ -466,7 +469,7 @@ static void disks_in_qemu_arguments_are_found(void **unused)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char found[256] = "";
 
-        assert_int_equal(take(cases[i].xml, (struct admission){.name = NULL}), 0);
+        assert_int_equal(admit_xml(cases[i].xml, (struct admission){.name = NULL}), 0);
         for (struct qemu_disk k = {.node = NULL}; qemu_disk_next(&d.domain, &k);) {
             (void)snprintf(found + strlen(found), 128, "%c %s %.64s;", k.writable ? 'w' : 'r', k.format,
                            k.path);
@@ -484,7 +487,7 @@ static void a_disk_in_qemu_arguments_is_needed_on_the_host(void **unused)
     struct domain_needs needs;
 
     (void)unused;
-    assert_int_equal(take(ARGS(ARG("-hdb") ARG("/srv/b")), (struct admission){.name = NULL}), 0);
+    assert_int_equal(admit_xml(ARGS(ARG("-hdb") ARG("/srv/b")), (struct admission){.name = NULL}), 0);
     assert_int_equal(domain_needs(&d.domain, &needs), 0);
     assert_true(needs.n == 1 && needs.v[0].kind == NEED_IMAGE && needs.v[0].writable);
     assert_string_equal(needs.v[0].name, "/srv/b");
@@ -510,7 +513,7 @@ static void some_formats_block_migration(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        assert_int_equal(take(cases[i][0], (struct admission){.name = NULL}), 0);
+        assert_int_equal(admit_xml(cases[i][0], (struct admission){.name = NULL}), 0);
         assert_int_equal(domain_needs(&d.domain, &needs), 0);
         assert_true(cases[i][1] == NULL ? needs.fixed == NULL
                                         : needs.fixed != NULL && strstr(needs.fixed, cases[i][1]) != NULL);
@@ -530,7 +533,7 @@ static void mac_addresses_are_corrected_or_refused(void **unused)
     becomes(HEAD CARD("5254.00aa.bb01"), "5254", "52:54:00:aa:bb:01", "is now written as");
     stays(HEAD CARD("52:54:0:AA:bb:1"));
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        assert_int_equal(take(bad[i], (struct admission){.name = NULL}), 0);
+        assert_int_equal(admit_xml(bad[i], (struct admission){.name = NULL}), 0);
         assert_int_equal(domain_check_devices(&d.domain, &all), RC_REFUSED);
         assert_non_null(strstr(all.v[0].hint, "remove the <mac> element"));
         domain_vm_fini(&d);
@@ -546,7 +549,7 @@ static void a_shared_mac_address_is_found_in_any_spelling(void **unused)
     };
 
     (void)unused;
-    assert_int_equal(take(other[0], (struct admission){.name = NULL}), 0);
+    assert_int_equal(admit_xml(other[0], (struct admission){.name = NULL}), 0);
     domain_warn(&d, &(struct admission){.other = other, .others = 2});
     assert_int_equal(d.adapted.len, 0);
     domain_warn(&d, &(struct admission){.other = other, .others = 3});

@@ -41,7 +41,7 @@ static unsigned interface_for(const char *address)
                                                {"10.9.0.0", 31, 3, false}, {"fd00::1", 64, 4, false},
                                                {"10.8.0.9", 32, 5, true}};
     const struct host_address *own =
-        cluster_address_place(address, "node1", list, sizeof list / sizeof *list, NULL);
+        cluster_address_find_subnet(address, "node1", list, sizeof list / sizeof *list, NULL);
 
     return own != NULL ? own->interface : 0;
 }
@@ -226,7 +226,7 @@ static void nodes_and_the_cluster_cannot_share_an_address(void **unused)
 static int read_dump(uint32_t len, uint16_t flags, size_t address_bytes, struct dump *out)
 {
     static const unsigned char address[] = {10, 0, 0, 1};
-    struct request r = request_of(RTM_NEWADDR, flags), done = request_of(NLMSG_DONE, 0);
+    struct request r = make_request(RTM_NEWADDR, flags), done = make_request(NLMSG_DONE, 0);
     int fd[2], rc;
 
     r.body = (struct ifaddrmsg){.ifa_family = AF_INET, .ifa_prefixlen = 24};

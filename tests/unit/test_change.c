@@ -166,14 +166,14 @@ static void people_write_memory_in_many_ways(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        assert_false(size_memory(wrong[i], &mib));
+        assert_false(size_parse_memory(wrong[i], &mib));
     }
-    assert_true(size_memory("4G", &mib) && mib == 4096);
-    assert_true(size_memory("4 GiB", &mib) && mib == 4096);
-    assert_true(size_memory("1.5G", &mib) && mib == 1536);
-    assert_true(size_memory("4096", &mib) && mib == 4096);
-    assert_true(size_memory("4096m", &mib) && mib == 4096);
-    assert_true(size_memory("1GB", &mib) && mib == 954);
+    assert_true(size_parse_memory("4G", &mib) && mib == 4096);
+    assert_true(size_parse_memory("4 GiB", &mib) && mib == 4096);
+    assert_true(size_parse_memory("1.5G", &mib) && mib == 1536);
+    assert_true(size_parse_memory("4096", &mib) && mib == 4096);
+    assert_true(size_parse_memory("4096m", &mib) && mib == 4096);
+    assert_true(size_parse_memory("1GB", &mib) && mib == 954);
 }
 
 static void a_list_of_changes_is_read_again(void **unused)

@@ -622,7 +622,7 @@ static void notices_are_bounded(void **unused)
     }
     assert_int_equal(s->notices, NOTICES_MAX);
     assert_int_equal(s->alert[0]->missed, 5);
-    assert_ptr_equal(alert_next(s, s->alert[0]), s->notice[0]);
+    assert_ptr_equal(alert_next_notice(s, s->alert[0]), s->notice[0]);
     state_free(s);
 }
 

@@ -44,7 +44,7 @@ static void follow(struct domain *d, struct domain *next, const char *live, cons
         struct follow f = {.whole = true};
         struct err e = ERR_INIT;
 
-        assert_int_equal(domain_follow(d, next, live, &f, &e), RC_OK);
+        assert_int_equal(domain_update_from_live(d, next, live, &f, &e), RC_OK);
         buf_u8(&f.changed, 0);
         assert_string_equal((char *)f.changed.data, again ? "" : says);
         follow_fini(&f);
@@ -192,7 +192,7 @@ static void memory_follows_the_balloon(void **unused)
         (void)snprintf(defined, sizeof defined, HEAD "%s</domain>", table[i].defined);
         (void)snprintf(runs, sizeof runs, HEAD "%s</domain>", table[i].runs);
         parse(defined, &d);
-        assert_int_equal(domain_follow(&d, NULL, runs, &f, &e), RC_OK);
+        assert_int_equal(domain_update_from_live(&d, NULL, runs, &f, &e), RC_OK);
         assert_non_null(strstr(d.xml, becomes));
         follow_fini(&f);
         domain_fini(&d);
@@ -221,7 +221,7 @@ static void a_host_device_is_in_no_definition(void **unused)
     (void)snprintf(second, sizeof second, USB, "<address bus='1' device='3'/>");
     (void)snprintf(live, sizeof live, HEAD "<devices>%s%s</devices></domain>", first, second);
     parse(defined, &d);
-    assert_int_equal(domain_follow(&d, NULL, live, &f, &e), RC_OK);
+    assert_int_equal(domain_update_from_live(&d, NULL, live, &f, &e), RC_OK);
     assert_int_equal(f.changed.len, 0);
     buf_u8(&f.apart, 0);
     assert_string_equal((char *)f.apart.data, "host device usb 1 3");
@@ -265,7 +265,7 @@ static void an_edit_for_the_next_start_follows_too(void **unused)
         }
         parse(text[0], &d);
         parse(text[1], &next);
-        assert_int_equal(domain_follow(&d, &next, text[2], &f, &e), RC_OK);
+        assert_int_equal(domain_update_from_live(&d, &next, text[2], &f, &e), RC_OK);
         assert_string_equal(d.xml, text[2]);
         assert_string_equal(next.xml, text[3]);
         follow_fini(&f);
@@ -291,8 +291,8 @@ static void no_change_is_missed(void **unused)
             struct domain d;
 
             parse(defined, &d);
-            assert_int_equal(domain_follow(&d, NULL, first, &f, &e), RC_OK);
-            assert_int_equal(domain_follow(&d, NULL, then, &f, &e), RC_OK);
+            assert_int_equal(domain_update_from_live(&d, NULL, first, &f, &e), RC_OK);
+            assert_int_equal(domain_update_from_live(&d, NULL, then, &f, &e), RC_OK);
             follow_fini(&f);
             follow(&d, NULL, then, "");
             domain_fini(&d);
@@ -357,7 +357,7 @@ static void a_definition_follows_the_running_disks(void **unused)
         (void)snprintf(becomes, sizeof becomes, frame,
                        table[i].becomes ? table[i].becomes : table[i].defined);
         parse(defined, &d);
-        assert_int_equal(domain_follow(&d, NULL, runs, &f, &e), RC_OK);
+        assert_int_equal(domain_update_from_live(&d, NULL, runs, &f, &e), RC_OK);
         buf_u8(&f.changed, 0), buf_u8(&f.images, 0);
         assert_string_equal((char *)f.changed.data, table[i].moved);
         assert_string_equal((char *)f.images.data, table[i].images);
@@ -389,7 +389,7 @@ static void another_name_of_the_same_file_is_no_move(void **unused)
             "<domain><devices>" DRIVE("file", "raw", "<source file='%s'/>", "") "</devices></domain>",
             runs[i]);
         parse(HEAD "<devices>" DRIVE("file", "raw", "<source file='/v/a'/>", "") "</devices></domain>", &d);
-        assert_int_equal(domain_follow(&d, NULL, live, &f, &e), RC_OK);
+        assert_int_equal(domain_update_from_live(&d, NULL, live, &f, &e), RC_OK);
         assert_int_equal(f.changed.len > 0, i == 1);
         follow_fini(&f);
         domain_fini(&d);

@@ -16,9 +16,9 @@
 
 /* 1000 MiB, which go live in 10 s over that line; saved and restored in 4 s, all of which they stand still.
  */
-static struct leaving vm(enum exit_way way, uint32_t may)
+static struct leaving_vm vm(enum exit_method way, uint32_t may)
 {
-    struct leaving v = {.kib = 1000 * MIB, .way = way, .may = may};
+    struct leaving_vm v = {.kib = 1000 * MIB, .way = way, .may = may};
 
     v.still_ms[WAY_LIVE] = 100;
     v.takes_ms[WAY_QUICK] = v.still_ms[WAY_QUICK] = 4000;
@@ -35,11 +35,11 @@ static void about(uint32_t got, uint32_t want)
 
 static void one_after_the_other(void **unused)
 {
-    struct leaving v[3] = {vm(WAY_LIVE, ANY), vm(WAY_QUICK, ANY), vm(WAY_LIVE, ANY)};
-    struct exit_line l = LINE;
+    struct leaving_vm v[3] = {vm(WAY_LIVE, ANY), vm(WAY_QUICK, ANY), vm(WAY_LIVE, ANY)};
+    struct exit_capacity l = LINE;
 
     (void)unused;
-    about(forecast(v, 3, &l), 24000);
+    about(forecast_end_times(v, 3, &l), 24000);
     about(v[0].end_ms, 10000);
     about(v[1].end_ms, 14000);
     about(v[2].end_ms, 24000);
@@ -47,84 +47,85 @@ static void one_after_the_other(void **unused)
 
 static void two_share_the_line(void **unused)
 {
-    struct leaving v[2] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
-    struct exit_line l = LINE;
+    struct leaving_vm v[2] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
+    struct exit_capacity l = LINE;
 
     (void)unused;
     l.lanes = 2;
-    about(forecast(v, 2, &l), 20000);
+    about(forecast_end_times(v, 2, &l), 20000);
     about(v[0].end_ms, 20000);
     l.kib_s = 400 * MIB; /* more than one of them can fill */
     l.one_kib_s = 100 * MIB;
-    about(forecast(v, 2, &l), 10000);
+    about(forecast_end_times(v, 2, &l), 10000);
 }
 
 static void what_is_written_is_sent_again(void **unused)
 {
-    struct leaving v[2] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
-    struct exit_line l = LINE;
+    struct leaving_vm v[2] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
+    struct exit_capacity l = LINE;
 
     (void)unused;
     v[0].dirty_kib_s = v[1].dirty_kib_s = 30 * MIB;
-    about(forecast(v, 2, &l), 2 * 14286);
+    about(forecast_end_times(v, 2, &l), 2 * 14286);
     l.lanes = 2; /* each gains 20 MiB/s of its 50: more at once takes longer */
-    about(forecast(v, 2, &l), 50000);
+    about(forecast_end_times(v, 2, &l), 50000);
     v[0].dirty_kib_s = 1000 * MIB; /* it is slowed down in the end */
-    assert_int_not_equal(forecast(v, 2, &l), FORECAST_NEVER);
+    assert_int_not_equal(forecast_end_times(v, 2, &l), FORECAST_NEVER);
 }
 
 static void what_has_begun_is_nearer(void **unused)
 {
-    struct leaving v = vm(WAY_LIVE, ANY);
-    struct exit_line l = LINE;
+    struct leaving_vm v = vm(WAY_LIVE, ANY);
+    struct exit_capacity l = LINE;
 
     (void)unused;
     v.takes_ms[WAY_LIVE] = 1000;
     v.gone_ms = 5000;
-    about(forecast(&v, 1, &l), 6000);
+    about(forecast_end_times(&v, 1, &l), 6000);
     v.gone_ms = 500;
-    about(forecast(&v, 1, &l), 10500);
+    about(forecast_end_times(&v, 1, &l), 10500);
     v.gone_ms = 50000;
-    assert_int_equal(forecast(&v, 1, &l), 0);
+    assert_int_equal(forecast_end_times(&v, 1, &l), 0);
 }
 
 static void only_as_many_stand_still_as_need_be(void **unused)
 {
-    struct leaving v[3] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
-    struct exit_line l = LINE;
+    struct leaving_vm v[3] = {vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY), vm(WAY_LIVE, ANY)};
+    struct exit_capacity l = LINE;
 
     (void)unused;
-    assert_int_equal(forecast_in_time(v, 3, &l, 31000), 0);
+    assert_int_equal(forecast_meet_deadline(v, 3, &l, 31000), 0);
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_LIVE && v[2].way == WAY_LIVE);
-    assert_int_equal(forecast_in_time(v, 3, &l, 25000), 0);
+    assert_int_equal(forecast_meet_deadline(v, 3, &l, 25000), 0);
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_LIVE && v[2].way == WAY_QUICK);
     v[1].dirty_kib_s = 60 * MIB; /* of this one most time is won */
     v[2].way = WAY_LIVE;
-    assert_int_equal(forecast_in_time(v, 3, &l, 25000), 0);
+    assert_int_equal(forecast_meet_deadline(v, 3, &l, 25000), 0);
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_QUICK && v[2].way == WAY_LIVE);
 }
 
 static void who_cannot_is_late(void **unused)
 {
-    struct leaving v[3] = {vm(WAY_LIVE, WAY_BIT(WAY_LIVE)), vm(WAY_STAY, 0), vm(WAY_LIVE, WAY_BIT(WAY_LIVE))};
-    struct exit_line l = LINE;
+    struct leaving_vm v[3] = {vm(WAY_LIVE, WAY_BIT(WAY_LIVE)), vm(WAY_STAY, 0),
+                              vm(WAY_LIVE, WAY_BIT(WAY_LIVE))};
+    struct exit_capacity l = LINE;
 
     (void)unused;
-    assert_int_equal(forecast_in_time(v, 3, &l, 15000), 2);
+    assert_int_equal(forecast_meet_deadline(v, 3, &l, 15000), 2);
     assert_int_equal(v[1].end_ms, FORECAST_NEVER);
     about(v[2].end_ms, 20000);
     v[1].may = v[2].may = WAY_BIT(WAY_STOP);
-    assert_int_equal(forecast_in_time(v, 3, &l, 15000), 0);
+    assert_int_equal(forecast_meet_deadline(v, 3, &l, 15000), 0);
     assert_true(v[0].way == WAY_LIVE && v[1].way == WAY_STOP && v[2].way == WAY_STOP);
 }
 
 static void nobody_stands_still_in_vain(void **unused)
 {
-    struct leaving v[2] = {vm(WAY_LIVE, WAY_BIT(WAY_LIVE)), vm(WAY_LIVE, ANY)};
-    struct exit_line l = LINE;
+    struct leaving_vm v[2] = {vm(WAY_LIVE, WAY_BIT(WAY_LIVE)), vm(WAY_LIVE, ANY)};
+    struct exit_capacity l = LINE;
 
     (void)unused;
-    assert_int_equal(forecast_in_time(v, 2, &l, 5000), 2);
+    assert_int_equal(forecast_meet_deadline(v, 2, &l, 5000), 2);
     assert_int_equal(v[1].way, WAY_LIVE); /* it would be late all the same */
 }
 
@@ -139,41 +140,44 @@ static void a_slow_line_takes_one_at_a_time(void **unused)
         .line_kib_s = 1000 * MIB, .one_kib_s = 1000 * MIB, .begin_ms = 600, .kib = 100 * MIB};
 
     (void)unused;
-    assert_int_equal(pace_lanes(&slow), 1);
-    assert_in_range(pace_lanes(&small), 4, LANES_AUTO_MAX); /* the line is idle while each begins */
-    assert_int_equal(pace_lanes(&(struct pace){.begin_ms = 1}), 2);
+    assert_int_equal(pace_best_parallelism(&slow), 1);
+    assert_in_range(pace_best_parallelism(&small), 4,
+                    LANES_AUTO_MAX); /* the line is idle while each begins */
+    assert_int_equal(pace_best_parallelism(&(struct pace){.begin_ms = 1}), 2);
 }
 
 static void moves_teach(void **unused)
 {
     struct pace n = {0};
     struct vm_pace v = {0};
-    struct exit_line l = {0};
+    struct exit_capacity l = {0};
 
     (void)unused;
-    pace_line(&n, &l);
+    pace_get_bandwidth(&n, &l);
     assert_int_equal(l.kib_s, GUESS_KIB_S);
-    pace_migrated(&n, &v, "total_ms=5000", 5000, 0, 7); /* an older agent */
+    pace_record_migration(&n, &v, "total_ms=5000", 5000, 0, 7); /* an older agent */
     assert_int_equal(n.line_kib_s, 0);
-    pace_migrated(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=100 dirty_mib_s=0 downtime_ms=80", 5500,
-                  0, 7);
+    pace_record_migration(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=100 dirty_mib_s=0 downtime_ms=80",
+                          5500, 0, 7);
     assert_int_equal(n.line_kib_s, 100 * MIB);
     assert_int_equal(n.begin_ms, 500);
     assert_int_equal(v.kib, 500 * MIB);
     assert_int_equal(v.still_ms, 80);
-    pace_migrated(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=50.0 dirty_mib_s=10.5", 10500, 1, 7);
+    pace_record_migration(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=50.0 dirty_mib_s=10.5", 10500, 1,
+                          7);
     assert_int_equal(n.line_kib_s, 100 * MIB); /* two at once, with half of it each */
     assert_int_equal(n.one_kib_s, 100 * MIB);
-    pace_migrated(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=100.0 line_mib_s=110.0", 5500, 0, 7);
+    pace_record_migration(&n, &v, "total_ms=5400 bytes=524288000 rate_mib_s=100.0 line_mib_s=110.0", 5500, 0,
+                          7);
     for (int i = 1; i < 10; i++) {
-        assert_int_equal(pace_known_line(&n), 110 * MIB); /* what is packed shows the speed of CPUs */
-        pace_migrated(&n, &v, "total_ms=5400 bytes=52428800 rate_mib_s=10.0 line_mib_s=0.0 packed=1", 5500, 0,
-                      7);
+        assert_int_equal(pace_known_bandwidth(&n), 110 * MIB); /* what is packed shows the speed of CPUs */
+        pace_record_migration(&n, &v, "total_ms=5400 bytes=52428800 rate_mib_s=10.0 line_mib_s=0.0 packed=1",
+                              5500, 0, 7);
     }
     assert_in_range(v.kib, 480 * MIB, 500 * MIB);
-    assert_int_equal(pace_known_line(&n), 0); /* the next one measures it anew */
-    pace_saved(&n, &v, "bytes=524288000 save_ms=3000 fsync_ms=1000 checksum_ms=1000", 7);
-    pace_restored(&n, &v, "checksum_ms=500 restore_ms=1500");
+    assert_int_equal(pace_known_bandwidth(&n), 0); /* the next one measures it anew */
+    pace_record_save(&n, &v, "bytes=524288000 save_ms=3000 fsync_ms=1000 checksum_ms=1000", 7);
+    pace_record_restore(&n, &v, "checksum_ms=500 restore_ms=1500");
     assert_int_equal(n.save_kib_s, 100 * MIB);
     assert_in_range(n.restore_kib_s, 200 * MIB, 250 * MIB);
 }
@@ -185,12 +189,12 @@ static void a_slow_line_teaches(void **unused)
     struct vm_pace v = {0};
 
     (void)unused;
-    pace_migrated(&n, &v, "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=10.0 packed=1", 30000, 0,
-                  7);
+    pace_record_migration(&n, &v, "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=10.0 packed=1",
+                          30000, 0, 7);
     assert_int_equal(n.line_kib_s, 10 * MIB);
     assert_in_range(v.kib, 240 * MIB, 260 * MIB);
-    pace_migrated(&n, &v, "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=0.0 packed=1", 30000, 0,
-                  7);
+    pace_record_migration(&n, &v, "total_ms=30000 bytes=52428800 rate_mib_s=2.0 line_mib_s=0.0 packed=1",
+                          30000, 0, 7);
     assert_int_equal(n.line_kib_s, 10 * MIB);
     assert_in_range(v.kib, 240 * MIB, 260 * MIB);
 }
@@ -202,18 +206,18 @@ static void a_line_changes(void **unused)
     struct vm_pace v = {0};
 
     (void)unused;
-    pace_migrated(&n, &v, "bytes=524288000 rate_mib_s=100", 5500, 0, 7);
-    pace_migrated(&n, &v, "bytes=524288000 rate_mib_s=70", 7500, 0, 7);
+    pace_record_migration(&n, &v, "bytes=524288000 rate_mib_s=100", 5500, 0, 7);
+    pace_record_migration(&n, &v, "bytes=524288000 rate_mib_s=70", 7500, 0, 7);
     assert_int_equal(n.line_kib_s, 90 * MIB);
-    pace_tried(&n, "bytes=104857600 dirty_mib_s=5.0 rate_mib_s=10.0 line_mib_s=12.0 packed=0", 1, 7);
+    pace_record_aborted(&n, "bytes=104857600 dirty_mib_s=5.0 rate_mib_s=10.0 line_mib_s=12.0 packed=0", 1, 7);
     assert_int_equal(n.line_kib_s, 20 * MIB);
     assert_int_equal(n.one_kib_s, 90 * MIB); /* it was not alone */
-    pace_tried(&n, "bytes=104857600 rate_mib_s=2.0 packed=1", 0, 7);
-    pace_tried(&n, "bytes=1048576 rate_mib_s=2.0", 0, 7); /* too little to tell */
-    pace_tried(&n, NULL, 0, 7);                           /* a job of another kind has failed */
+    pace_record_aborted(&n, "bytes=104857600 rate_mib_s=2.0 packed=1", 0, 7);
+    pace_record_aborted(&n, "bytes=1048576 rate_mib_s=2.0", 0, 7); /* too little to tell */
+    pace_record_aborted(&n, NULL, 0, 7);                           /* a job of another kind has failed */
     assert_int_equal(n.unseen, 1);
     assert_int_equal(n.line_kib_s, 20 * MIB);
-    pace_migrated(&n, &v, "bytes=524288000 rate_mib_s=1000", 500, 0, 7);
+    pace_record_migration(&n, &v, "bytes=524288000 rate_mib_s=1000", 500, 0, 7);
     assert_int_equal(n.line_kib_s, 1000 * MIB);
 }
 
@@ -224,23 +228,23 @@ static void terabytes_are_counted_in_full(void **unused)
     struct vm_pace now = {0}, before = {0};
 
     (void)unused;
-    pace_migrated(&n, &now, said, 1100000, 0, 7);
+    pace_record_migration(&n, &now, said, 1100000, 0, 7);
     assert_int_equal(now.kib, 3ull << 30);
-    pace_migrated(&n, &before, said, 1100000, 0, 6);
+    pace_record_migration(&n, &before, said, 1100000, 0, 6);
     assert_int_equal(before.kib, 329853488332 / 1024); /* as released nodes read it */
 }
 
 static void figures_are_read_by_their_names(void **unused)
 {
     (void)unused;
-    assert_int_equal(pace_figure("a=1 total_ms=7", "total_ms"), 7);
-    assert_int_equal(pace_figure("a=1 total_ms=7", "ms"), 0);
-    assert_int_equal(pace_figure("a=12.5 b=3", "a"), 12);
-    assert_int_equal(pace_figure("a=99999999999999999999999", "a") > 0, 1);
-    assert_int_equal(pace_figure("total_ms=", "total_ms"), 0);
-    assert_int_equal(pace_figure("total_ms=-7", "total_ms"), 0);
-    assert_int_equal(pace_figure("", "a"), 0);
-    assert_int_equal(pace_figure(NULL, "a"), 0);
+    assert_int_equal(pace_parse_number("a=1 total_ms=7", "total_ms"), 7);
+    assert_int_equal(pace_parse_number("a=1 total_ms=7", "ms"), 0);
+    assert_int_equal(pace_parse_number("a=12.5 b=3", "a"), 12);
+    assert_int_equal(pace_parse_number("a=99999999999999999999999", "a") > 0, 1);
+    assert_int_equal(pace_parse_number("total_ms=", "total_ms"), 0);
+    assert_int_equal(pace_parse_number("total_ms=-7", "total_ms"), 0);
+    assert_int_equal(pace_parse_number("", "a"), 0);
+    assert_int_equal(pace_parse_number(NULL, "a"), 0);
 }
 
 int main(void)

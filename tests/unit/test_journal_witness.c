@@ -22,7 +22,7 @@ static void read_head(struct bench *b)
 }
 
 /* One I/O reaches the disk, and the journal hears of it. False: none is under way. */
-static bool land(struct bench *b)
+static bool complete_io(struct bench *b)
 {
     struct journal_event ev = {.type = JOURNAL_EV_WITNESS_DONE};
     const struct journal_action *a = &b->k.io;
@@ -52,7 +52,7 @@ static void go_on(struct bench *b)
     kit_wait(k, b->io_ms);
     kit_ack(k, 2, k->j->promise.term, jlog_last(&k->j->log));
     kit_forget(k);
-    (void)land(b);
+    (void)complete_io(b);
 }
 
 static void open_disk(struct bench *b)
@@ -145,7 +145,7 @@ static void a12_who_is_cut_off_says_that_the_witness_votes_elsewhere(void **unus
     kit_view(&b.k, false, 1, 1u);
     for (unsigned i = 0; i < 100; i++) {
         kit_wait(&b.k, b.io_ms);
-        (void)land(&b);
+        (void)complete_io(&b);
     }
     journal_status(b.k.j, &s);
     assert_string_equal(s.why, "corosync has no quorum because the witness has not voted for this partition");
@@ -175,7 +175,7 @@ static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
     assert_int_equal(kit_change(&one.k, JOURNAL_EV_MEMBER_REMOVE, 2), RC_OK);
     for (unsigned i = 0; i < 30 && !copy_is_whole(&one); i++) {
         kit_wait(&one.k, one.io_ms);
-        (void)land(&one);
+        (void)complete_io(&one);
     }
     assert_true(copy_is_whole(&one) && !journal_members_settled(one.k.j));
 
@@ -185,7 +185,7 @@ static void a12_a_removal_taken_from_the_witness_is_in_force(void **unused)
         kit_wait(&two.k, two.io_ms);
         kit_hello_empty(&two.k, 1, 555);
         kit_forget(&two.k);
-        (void)land(&two);
+        (void)complete_io(&two);
         assert_false(journal_is_coordinator(two.k.j));
     }
     assert_int_equal(jlog_last(&two.k.j->log), jlog_last(&one.k.j->log));

@@ -202,7 +202,7 @@ static void check(const char *elements, const char *device, const char *outcome)
     (void)domain_admit(&d, xml, strlen(xml), &in, &all);
     (void)domain_check_devices(&d.domain, &all);
     assert_int_equal(domain_needs(&d.domain, &needs), RC_OK);
-    domain_tell_needs(&needs, &in, &said);
+    domain_report_needs(&needs, &in, &said);
     buf_u8(&said, 0);
     buf_u8(&d.adapted, 0);
     adapted = (const char *)d.adapted.data;

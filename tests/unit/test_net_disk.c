@@ -29,18 +29,19 @@ static void a_disk_has_one_text(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < sizeof disks / sizeof *disks; i++) {
-        assert_true(net_disk_text(disks[i].protocol, disks[i].host, disks[i].port, disks[i].name, out));
+        assert_true(net_disk_format(disks[i].protocol, disks[i].host, disks[i].port, disks[i].name, out));
         assert_string_equal(out, disks[i].text);
         assert_true(net_disk_url(disks[i].text, url));
         assert_string_equal(url, disks[i].url);
         assert_true(net_disk_source(disks[i].text, out));
         assert_string_equal(out, disks[i].source);
-        assert_null(net_source(disks[i].source, out)); /* what is proposed to an operator is taken */
+        assert_null(
+            net_source_normalize(disks[i].source, out)); /* what is proposed to an operator is taken */
         assert_string_equal(out, disks[i].source);
     }
-    assert_null(net_source("iscsi:San1:3260/iqn.2026-01.example:VMs", out));
+    assert_null(net_source_normalize("iscsi:San1:3260/iqn.2026-01.example:VMs", out));
     assert_string_equal(out, "iscsi:san1/iqn.2026-01.example:VMs");
-    assert_null(net_source("rbd:vms/blue", out)); /* a namespace */
+    assert_null(net_source_normalize("rbd:vms/blue", out)); /* a namespace */
 }
 
 static void what_is_no_source_is_refused(void **unused)
@@ -67,14 +68,14 @@ static void what_is_no_source_is_refused(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        const char *why = net_source(wrong[i][0], out);
+        const char *why = net_source_normalize(wrong[i][0], out);
 
         if (why == NULL || strstr(why, wrong[i][1]) == NULL) {
             fail_msg("of '%s' it said '%s'", wrong[i][0], why != NULL ? why : "nothing");
         }
     }
     memset(longest + 4, 'x', NET_DISK_SIZE);
-    assert_non_null(net_source(longest, out));
+    assert_non_null(net_source_normalize(longest, out));
 }
 
 int main(void)

@@ -183,22 +183,22 @@ static void a_certificate_says_whose_it_is(void **unused)
 
     (void)unused;
     for (unsigned i = 0; i < 4; i++) {
-        assert_true(pki_name(host.cert, i, name));
+        assert_true(pki_subject_alt_name(host.cert, i, name));
         assert_string_equal(name, names[i]);
     }
-    assert_false(pki_name(host.cert, 4, name));
-    assert_false(pki_name("no certificate", 0, name));
-    assert_in_range(pki_left(host.cert), 99, 100);
-    assert_int_equal(pki_left("no certificate"), 0);
+    assert_false(pki_subject_alt_name(host.cert, 4, name));
+    assert_false(pki_subject_alt_name("no certificate", 0, name));
+    assert_in_range(pki_validity_left_percent(host.cert), 99, 100);
+    assert_int_equal(pki_validity_left_percent("no certificate"), 0);
 }
 
 static void clusterd_knows_its_own(void **unused)
 {
     (void)unused;
-    assert_true(pki_is_ours(ca.cert));
-    assert_true(pki_is_ours(host.cert));
-    assert_false(pki_is_ours(FOREIGN));
-    assert_false(pki_is_ours("no certificate"));
+    assert_true(pki_issued_by_clusterd(ca.cert));
+    assert_true(pki_issued_by_clusterd(host.cert));
+    assert_false(pki_issued_by_clusterd(FOREIGN));
+    assert_false(pki_issued_by_clusterd("no certificate"));
 }
 
 /* What a peer that has this list makes of the first part of a certificate. */

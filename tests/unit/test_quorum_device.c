@@ -236,15 +236,15 @@ static void each_ring_is_answered_at_once(void **state)
 {
     unsigned says;
 
-    quorum_device_tell(*state, true, true);
+    quorum_device_set_vote(*state, true, true);
     COMES(corosync.vote == 1 && corosync.answered == 5);
     ring(9);
     COMES(corosync.answered == 9);
-    quorum_device_tell(*state, true, false); /* the other half of a split has it */
+    quorum_device_set_vote(*state, true, false); /* the other half of a split has it */
     COMES(corosync.vote == 0);
     LOCKED(says = corosync.says);
     COMES(corosync.says >= says + 3); /* or corosync would take it away */
-    quorum_device_tell(*state, false, false);
+    quorum_device_set_vote(*state, false, false);
     COMES(!corosync.registered);
     quorum_device_free(*state);
 }
@@ -252,7 +252,7 @@ static void each_ring_is_answered_at_once(void **state)
 static void corosync_may_come_later_and_begin_anew(void **state)
 {
     LOCKED(corosync.runs = corosync.configured = false);
-    quorum_device_tell(*state, true, true);
+    quorum_device_set_vote(*state, true, true);
     g_usleep(100000);
     LOCKED(corosync.runs = true);
     g_usleep(100000);
@@ -268,7 +268,7 @@ static void corosync_may_come_later_and_begin_anew(void **state)
 
 static void without_a_witness_nothing_is_said(void **state)
 {
-    quorum_device_tell(*state, false, true);
+    quorum_device_set_vote(*state, false, true);
     g_usleep(100000);
     assert_false(corosync.registered);
     quorum_device_free(*state);

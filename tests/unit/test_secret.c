@@ -38,7 +38,7 @@ static void only_known_parameters_are_shown(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        assert_string_equal(secret_shown(rows[i].owner, rows[i].key, rows[i].value),
+        assert_string_equal(secret_value_or_mask(rows[i].owner, rows[i].key, rows[i].value),
                             rows[i].shown ? rows[i].value : SECRET_MASK);
     }
 }

@@ -176,7 +176,7 @@ static void without_a_journal_its_vms_end_as_well(void **state)
     assert_int_equal(k.set_asides, 1);
     empty = state_new(); /* as when it is taken in again by a coordinator that it then loses */
     assert_non_null(empty);
-    replica_keep(&k.sh->replica, k.sh->replica.st, empty);
+    local_state_keep_if_newer(&k.sh->replica, k.sh->replica.st, empty);
     k.sh->replica.st = empty;
     for (unsigned i = 0; i < 48 && kit_find(&k, "inventory") != NULL; i++) {
         kit_end(&k, kit_find(&k, "inventory"), 0, RUNS);
@@ -201,11 +201,11 @@ static void a_state_that_has_caught_up_says_when_vms_end(void **state)
     shell_view(k.sh, 1, 1, false, 2);
     fresh = state_new();
     assert_non_null(fresh);
-    replica_keep(&k.sh->replica, k.sh->replica.st, fresh);
+    local_state_keep_if_newer(&k.sh->replica, k.sh->replica.st, fresh);
     k.sh->replica.st = fresh;
     kit_pass(&k, 100);
-    assert_ptr_not_equal(replica_known(&k.sh->replica), fresh);
-    fresh->index = replica_known(&k.sh->replica)->index + 1;
+    assert_ptr_not_equal(local_state_last_known(&k.sh->replica), fresh);
+    fresh->index = local_state_last_known(&k.sh->replica)->index + 1;
     fresh->opt.no_quorum_timeout_ms = 10000;
     kit_pass(&k, 5500);
     assert_true(k.sh->self_stop.begun);

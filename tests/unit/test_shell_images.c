@@ -106,7 +106,7 @@ static void a_stop_that_finds_a_lost_image_fails(void **state)
     stop(&k);
     kit_end(&k, kit_find(&k, "stop"), 1, "record: " LOST "\nrecorded: running\n");
     kit_end(&k, kit_find(&k, "inventory"), 0, RUNS);
-    assert_true(vm_is_last_copy(k.sh->replica.st, web(&k), NULL));
+    assert_true(vm_holds_last_copy(k.sh->replica.st, web(&k), NULL));
     assert_null(kit_find(&k, "stop"));
     assert_int_equal(web(&k)->wanted, WANT_RUNNING);
     kit_close(&k);

@@ -144,7 +144,7 @@ static void a_volume_start_holds_late_arrivals(void **state)
         v = state_volume(k.sh->replica.st, "v");
         v->id.has_nonce = true;
         state_vm(k.sh->replica.st, "web")->claim[0].from = from;
-        volume_checks_put(k.sh->volumes.checks, v, NULL, &param);
+        volume_checks_put_params(k.sh->volumes.checks, v, NULL, &param);
         assert_int_equal(params_has(&param, "hold_arrivals"), from != 0);
         params_fini(&param);
         kit_close(&k);

@@ -61,7 +61,7 @@ static struct kit_run *fail_inventories(struct kit *k)
         if (check != NULL || restart != NULL) {
             return check != NULL ? check : restart;
         }
-        inventory_ask(&k->sh->inventory, true);
+        inventory_request(&k->sh->inventory, true);
         kit_pass(k, 1000);
         if (kit_find(k, "inventory") != NULL) {
             kit_end(k, kit_find(k, "inventory"), 1, "libvirt: unreachable\nend 0\n");
@@ -631,10 +631,10 @@ static void checks_wait_while_many_vms_are_added(void **state)
     add_vms(&k, 40, 60);
     answer_inventories(&k);
     add_vms(&k, 60, 61);
-    assert_true(inventory_owed(&k.sh->inventory));
+    assert_true(inventory_has_unseen_vms(&k.sh->inventory));
     kit_pass(&k, 3000);
     answer_inventories(&k);
-    assert_false(inventory_owed(&k.sh->inventory));
+    assert_false(inventory_has_unseen_vms(&k.sh->inventory));
     kit_close(&k);
 }
 
@@ -653,7 +653,7 @@ static void one_agent_checks_many_vms(void **state)
         size_t len = strlen(output);
 
         snprintf(name, sizeof name, "vm%u", i);
-        places_doubt(&k.sh->places, state_vm(shell_state(k.sh), name));
+        places_recheck_vm(&k.sh->places, state_vm(shell_state(k.sh), name));
         if (i != 11) {
             snprintf(output + len, sizeof output - len, "vm: " MANY_UUID "%u\n%s", i,
                      i == 12   ? "lacks: half a result\n"

@@ -322,7 +322,7 @@ static void each_speaks_for_itself(void **state)
         e.seq = origin->seq + 1;
         e.node = row[i].node;
         event_encode(&e, &b);
-        assert_int_equal(intake_take(&k.sh->intake, 2, b.data, b.len), row[i].taken);
+        assert_int_equal(intake_accept(&k.sh->intake, 2, b.data, b.len), row[i].taken);
         event_fini(&e);
         buf_fini(&b);
     }
@@ -951,10 +951,10 @@ static void an_announcement_in_vain_is_made_ever_less(void **state)
     before = k.rows;
     kit_pass(&k, 60000);
     assert_in_range(k.rows - before, 3, 8); /* three a second would make 180 */
-    assert_null(replica_self(&k.sh->replica));
+    assert_null(local_state_self(&k.sh->replica));
     snprintf(other->name, sizeof other->name, "node2");
     kit_pass(&k, 33000);
-    assert_non_null(replica_self(&k.sh->replica));
+    assert_non_null(local_state_self(&k.sh->replica));
     kit_close(&k);
 }
 
@@ -968,14 +968,14 @@ static void an_announcement_passes_a_full_window(void **state)
     (void)state;
     assert_int_equal(kit_start_as(&k, 0, &l, NULL), 0);
     assert_null(k.sh->proposals.queue);
-    assert_null(replica_self(&k.sh->replica));
+    assert_null(local_state_self(&k.sh->replica));
     for (unsigned i = 0; i < 100; i++) {
         event_init(&e, EV_CMD_ARM);
         assert_int_equal(propose(&k.sh->proposals, &e, 0), 0);
         event_fini(&e);
     }
     kit_pass(&k, 2000);
-    assert_non_null(replica_self(&k.sh->replica));
+    assert_non_null(local_state_self(&k.sh->replica));
     kit_close(&k);
 }
 
@@ -985,7 +985,7 @@ static void new_term(struct kit *k)
 
     assert_int_equal(driver_feed(&k->sh->driver, &resign, NULL), 0);
     kit_pass(k, 4000);
-    assert_true(replica_leads(&k->sh->replica));
+    assert_true(local_state_is_coordinator(&k->sh->replica));
 }
 
 /* W2, N2: a time begins whole in each term: what was said while there was none is still on its way. */
@@ -1035,7 +1035,7 @@ static void a_new_cluster_has_jobs_of_its_own(void **state)
     kit_open(&k);
     k.sh->replica.job_mark = 1000;
     k.reload = &l;
-    driver_begin_anew(&k.sh->driver, "its disk was lost");
+    driver_discard_journal(&k.sh->driver, "its disk was lost");
     kit_pass(&k, 100);
     assert_int_equal(shell_create(k.sh, &err), 0);
     kit_settle(&k);
@@ -1066,7 +1066,7 @@ static void who_comes_into_a_forced_line_is_another_daemon(void **state)
         shell_view(k.sh, 3, 3, true, 2);
         k.sh->replica.job_mark = 1000;
         k.reload = &none;
-        driver_begin_anew(&k.sh->driver, "its disk was lost");
+        driver_discard_journal(&k.sh->driver, "its disk was lost");
         kit_pass(&k, 100);
         next.snapshot.members.forced = m.line = forced ? JOURNAL_FORCE_STEP : 0;
         next.snapshot.digest = hash_bytes((struct hash){0, 0}, next.blob, next.snapshot.size);
@@ -1117,9 +1117,9 @@ static void the_last_words_of_who_is_removed_are_read(void **state)
     assert_non_null(journal_entry_at(k.sh->replica.j, k.sh->replica.applied + 1));
     k.sh->members.change_ms = 0;
     members_consider(&k.sh->members);
-    assert_true(replica_has_member(&k.sh->replica, 2));
+    assert_true(local_state_has_member(&k.sh->replica, 2));
     kit_pass(&k, 1000);
-    assert_false(replica_has_member(&k.sh->replica, 2));
+    assert_false(local_state_has_member(&k.sh->replica, 2));
     kit_close(&k);
 }
 
@@ -1146,7 +1146,7 @@ static void who_runs_a_vm_is_not_removed(void **state)
     kit_pass(&k, 100);
     k.sh->members.change_ms = 0;
     kit_pass(&k, 1000);
-    assert_true(replica_has_member(&k.sh->replica, 2));
+    assert_true(local_state_has_member(&k.sh->replica, 2));
     assert_int_equal(state_op(shell_state(k.sh), k.answer_op)->state, OPS_FAILED);
     kit_close(&k);
 }

@@ -42,15 +42,15 @@ static void has_watchdog(struct kit *k, struct dog *d, bool trusted)
 
 static const struct node *self(const struct kit *k)
 {
-    return replica_self(&k->sh->replica);
+    return local_state_self(&k->sh->replica);
 }
 
 /* Node 2 asks whether it is still counted on. Returns the newest heartbeat of its that is answered. */
-static uint64_t asks(struct kit *k, uint64_t sent_ms)
+static uint64_t send_pulse_request(struct kit *k, uint64_t sent_ms)
 {
     struct buf b = BUF_INIT;
 
-    pulse_head(&b, 72, sent_ms, false, 0);
+    pulse_write_header(&b, 72, sent_ms, false, 0);
     shell_message(k->sh, 2, b.data, b.len);
     buf_fini(&b);
     for (int i = 0; i < 15; i++) {
@@ -67,11 +67,11 @@ static void a_node_that_is_lost_is_not_answered(void **state)
     kit_open(&k);
     kit_add_node(&k);
     k.sh->replica.st->node[2].state = NODE_ONLINE;
-    assert_int_equal(asks(&k, 500), 500);
+    assert_int_equal(send_pulse_request(&k, 500), 500);
     k.sh->replica.st->node[2].state = NODE_GRACE; /* its clusterd may be back, and petted meanwhile */
-    assert_int_equal(asks(&k, 600), 600);
+    assert_int_equal(send_pulse_request(&k, 600), 600);
     k.sh->replica.st->node[2].state = NODE_UNCLEAN;
-    assert_int_equal(asks(&k, 700), 600);
+    assert_int_equal(send_pulse_request(&k, 700), 600);
     kit_close(&k);
 }
 
@@ -85,7 +85,7 @@ static void a_promise_binds_until_it_is_withdrawn(void **state)
     kit_open(&k);
     has_watchdog(&k, &d, true);
     armed = self(&k)->armed_ms;
-    assert_int_equal(armed, lease_whole_ms(&k.sh->lease) + BITES_MS);
+    assert_int_equal(armed, lease_duration_ms(&k.sh->lease) + BITES_MS);
     assert_int_equal(self(&k)->watchdog_ms, BITES_MS);
     assert_true(d.until_ms > k.now && d.until_ms <= k.now + armed - BITES_MS);
     assert_int_equal(kit_command(&k, EV_CMD_DISARM, NULL, NULL, NULL), 0);
@@ -158,7 +158,7 @@ static void who_leaves_a_new_ring_lets_the_others_be_answered(void **state)
     kit_open(&k);
     kit_add_node(&k);
     k.sh->replica.st->node[2].state = NODE_ONLINE;
-    (void)asks(&k, 500);
+    (void)send_pulse_request(&k, 500);
     shell_view(k.sh, 1, 3, true, 2);
     shell_leave(k.sh);
     kit_pass(&k, 1000);
@@ -180,7 +180,7 @@ static void a_departure_committed_in_a_new_ring_waits_too(void **state)
     kit_add_node(&k);
     k.sh->replica.st->node[2].state = NODE_ONLINE;
     kit_pass(&k, 2000);
-    (void)asks(&k, 500);
+    (void)send_pulse_request(&k, 500);
     shell_view(k.sh, 1, 3, true, 2);
     k.sh->departure.said_ms = k.now;
     k.sh->replica.st->node[1].state = NODE_OFFLINE;

@@ -99,7 +99,7 @@ static int teardown(void **state)
 }
 
 /* What stands in this file of the agent's. Owned. */
-static char *noted(const struct fixture *f, const char *name)
+static char *read_agent_file(const struct fixture *f, const char *name)
 {
     char *path = g_strdup_printf("%s/%s", f->dir, name), *text = NULL;
 
@@ -119,7 +119,7 @@ static bool has(const struct fixture *f, const char *name)
 
 static unsigned begun(const struct fixture *f)
 {
-    char *text = noted(f, "began");
+    char *text = read_agent_file(f, "began");
     unsigned n = 0;
 
     for (const char *at = text; (at = strchr(at, '\n')) != NULL; at++) {
@@ -132,7 +132,7 @@ static unsigned begun(const struct fixture *f)
 /* Neither any that has begun lives any more, nor what it has started: their keepers lead a group each. */
 static bool all_gone(const struct fixture *f)
 {
-    char *text = noted(f, "began"), **keeper = g_strsplit(text, "\n", -1);
+    char *text = read_agent_file(f, "began"), **keeper = g_strsplit(text, "\n", -1);
     bool gone = true;
 
     for (unsigned i = 0; keeper[i] && keeper[i][0]; i++) {
@@ -179,7 +179,7 @@ static void fence(struct fixture *f, const char *action)
 
 static void assert_told(const struct fixture *f, const char *wanted)
 {
-    char *told = noted(f, "told");
+    char *told = read_agent_file(f, "told");
 
     assert_string_equal(told, wanted);
     g_free(told);
@@ -311,7 +311,7 @@ static void a_keeper_hands_on_all_or_nothing(void **state)
 /* Ended, and not reaped: its keeper does that when it has something to hand on. */
 static bool has_ended(const struct fixture *f)
 {
-    char *pid = noted(f, "pid"), *path = g_strdup_printf("/proc/%d/stat", atoi(pid)), *stat = NULL;
+    char *pid = read_agent_file(f, "pid"), *path = g_strdup_printf("/proc/%d/stat", atoi(pid)), *stat = NULL;
     bool ended = g_file_get_contents(path, &stat, NULL, NULL) && strstr(stat, ") Z ") != NULL;
 
     g_free(stat);

@@ -55,13 +55,13 @@ static void an_address_is_in_it_or_not(void **state)
     (void)state;
     assert_true(subnet_parse("10.9.240.0/20", &four));
     assert_true(subnet_parse("fd00:9::/64", &six));
-    assert_true(subnet_has_text(&four, "10.9.255.254"));
-    assert_false(subnet_has_text(&four, "10.9.239.255"));
-    assert_false(subnet_has_text(&four, "fd00:9::1"));
-    assert_false(subnet_has_text(&four, "node1"));
-    assert_true(subnet_has_text(&six, "fd00:9::a:1"));
-    assert_false(subnet_has_text(&six, "fd00:9:0:1::1"));
-    assert_false(subnet_has_text(&six, "10.9.240.1"));
+    assert_true(subnet_contains_text(&four, "10.9.255.254"));
+    assert_false(subnet_contains_text(&four, "10.9.239.255"));
+    assert_false(subnet_contains_text(&four, "fd00:9::1"));
+    assert_false(subnet_contains_text(&four, "node1"));
+    assert_true(subnet_contains_text(&six, "fd00:9::a:1"));
+    assert_false(subnet_contains_text(&six, "fd00:9:0:1::1"));
+    assert_false(subnet_contains_text(&six, "10.9.240.1"));
 }
 
 int main(void)

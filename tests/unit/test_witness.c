@@ -82,7 +82,7 @@ static int set_up(void **state)
     base = &d->k.sh->base;
     base->p.witness = (struct witness_port){d, disk_open, disk_read, disk_write, disk_close};
     base->p.store.snapshot_read = snapshot_read;
-    d->w = (struct witness_link){.base = base, .replica = &d->k.sh->replica, .persist = &d->k.sh->persist};
+    d->w = (struct witness_link){.base = base, .local = &d->k.sh->replica, .persist = &d->k.sh->persist};
     *state = d;
     return 0;
 }
@@ -271,11 +271,11 @@ static void the_journal_that_forgot_hears_of_it_when_nothing_is_under_way(void *
                                .io = {.op = JOURNAL_WITNESS_WRITE, .len = sizeof block, .data = block}};
 
     opened(d);
-    witness_forgotten(&d->w);
+    witness_on_journal_reload(&d->w);
     assert_int_equal(d->w.news.witness.size, JOURNAL_WITNESS_MIN);
     d->w.news.type = 0;
     witness_io(&d->w, &a);
-    witness_forgotten(&d->w);
+    witness_on_journal_reload(&d->w);
     assert_int_equal(d->w.news.type, 0);
     witness_done(&d->w, NULL, &well);
     assert_int_equal(d->w.news.type, JOURNAL_EV_WITNESS);

@@ -18,7 +18,7 @@
 
 /* ---- the header ---- */
 
-static struct hash sum_of(const void *data, size_t len)
+static struct hash header_checksum(const void *data, size_t len)
 {
     XXH128_hash_t h = XXH3_128bits(data, len);
 
@@ -47,7 +47,7 @@ void delta_put_head(struct buf *b, const struct delta_head *h)
     buf_str(b, h->xml);
     buf_put_u32(b, at - 4, (uint32_t)(b->len - at));
     if (!b->failed) {
-        sum = sum_of(b->data + begin, b->len - begin);
+        sum = header_checksum(b->data + begin, b->len - begin);
     }
     buf_u64(b, sum.lo);
     buf_u64(b, sum.hi);
@@ -69,7 +69,7 @@ static size_t delta_head_length(const uint8_t prefix[DELTA_PREFIX], uint32_t *ve
 }
 
 /* Validates a disk name, which becomes part of a file name at the target. */
-static bool is_name(const char *s)
+static bool is_valid_disk_name(const char *s)
 {
     if (*s == '\0' || *s == '.') {
         return false;
@@ -91,7 +91,7 @@ static bool get_disk(struct rd *r, struct delta_head *h, unsigned i)
             return false;
         }
     }
-    return is_name(d->name) && d->size <= SIZE_MAX_DISK;
+    return is_valid_disk_name(d->name) && d->size <= SIZE_MAX_DISK;
 }
 
 static bool get_flag(struct rd *r, bool *out)
@@ -105,7 +105,7 @@ static bool get_flag(struct rd *r, bool *out)
 /* Decodes the header. Returns false if it is damaged or has invalid values. */
 static bool delta_get_head(const void *data, size_t len, struct delta_head *h)
 {
-    struct hash is = sum_of(data, len - DELTA_SUM), sum;
+    struct hash is = header_checksum(data, len - DELTA_SUM), sum;
     struct rd r;
     bool ok;
 
@@ -134,7 +134,7 @@ static bool delta_get_head(const void *data, size_t len, struct delta_head *h)
 
 /* ---- records ---- */
 
-static uint64_t sum_record(const uint8_t *fields, const void *data, size_t stored)
+static uint64_t record_checksum(const uint8_t *fields, const void *data, size_t stored)
 {
     uint64_t seed = XXH3_64bits(fields, DELTA_RECORD - 8);
 
@@ -152,7 +152,7 @@ uint64_t delta_put_record(struct buf *b, const struct delta_record *r, const voi
     buf_u32(b, r->len);
     buf_u32(b, r->stored);
     buf_u64(b, r->offset);
-    sum = b->failed ? 0 : sum_record(b->data + at, data, r->stored);
+    sum = b->failed ? 0 : record_checksum(b->data + at, data, r->stored);
     buf_u64(b, sum);
     buf_raw(b, data, r->stored);
     return sum;
@@ -173,15 +173,15 @@ static void delta_get_record(const uint8_t bytes[DELTA_RECORD], struct delta_rec
 }
 
 /* Verifies a record's checksum. `data` holds the stored bytes that follow the record. */
-static bool delta_is_sound(const uint8_t bytes[DELTA_RECORD], const void *data)
+static bool is_record_checksum_ok(const uint8_t bytes[DELTA_RECORD], const void *data)
 {
     struct delta_record r;
 
     delta_get_record(bytes, &r);
-    return r.sum == sum_record(bytes, data, r.stored);
+    return r.sum == record_checksum(bytes, data, r.stored);
 }
 
-uint64_t delta_chain(uint64_t chain, uint64_t sum)
+uint64_t delta_chain_checksum(uint64_t chain, uint64_t sum)
 {
     uint64_t le = htole64(sum);
 
@@ -190,7 +190,7 @@ uint64_t delta_chain(uint64_t chain, uint64_t sum)
 
 /* ---- writing ---- */
 
-#define LEVEL 1 /* the fastest zstd level: many VMs may share one CPU core */
+#define ZSTD_LEVEL 1 /* the fastest zstd level: many VMs may share one CPU core */
 
 struct delta_writer {
     int fd;
@@ -235,7 +235,7 @@ static int write_at(int fd, const uint8_t *data, size_t len, off_t at, struct er
     return RC_OK;
 }
 
-static int flush(struct delta_writer *w, struct err *e)
+static int flush_writer(struct delta_writer *w, struct err *e)
 {
     int rc = w->out.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
                            : write_at(w->fd, w->out.data, w->out.len, w->at, e);
@@ -273,7 +273,7 @@ int delta_begin(struct delta_writer **out, int fd, const struct delta_head *head
     return RC_OK;
 }
 
-static int put(struct delta_writer *w, struct delta_record *r, const void *data, struct err *e)
+static int append_record(struct delta_writer *w, struct delta_record *r, const void *data, struct err *e)
 {
     uint64_t end = r->offset + r->len;
 
@@ -287,8 +287,8 @@ static int put(struct delta_writer *w, struct delta_record *r, const void *data,
     w->disk = r->disk;
     w->offset = end;
     w->records++;
-    w->chain = delta_chain(w->chain, delta_put_record(&w->out, r, data));
-    return w->out.len >= CHUNK || w->out.failed ? flush(w, e) : RC_OK;
+    w->chain = delta_chain_checksum(w->chain, delta_put_record(&w->out, r, data));
+    return w->out.len >= CHUNK || w->out.failed ? flush_writer(w, e) : RC_OK;
 }
 
 int delta_put_zeros(struct delta_writer *w, unsigned disk, uint64_t offset, uint64_t len, struct err *e)
@@ -299,7 +299,7 @@ int delta_put_zeros(struct delta_writer *w, unsigned disk, uint64_t offset, uint
         struct delta_record r = {.kind = DELTA_ZEROS, .disk = (uint8_t)disk, .offset = offset};
 
         r.len = len < DELTA_RUN_MAX ? (uint32_t)len : DELTA_RUN_MAX;
-        rc = put(w, &r, NULL, e);
+        rc = append_record(w, &r, NULL, e);
         offset += r.len;
         len -= r.len;
     }
@@ -327,13 +327,13 @@ int delta_put(struct delta_writer *w, unsigned disk, uint64_t offset, const void
                        len);
     }
     w->changed += len;
-    n = ZSTD_compressCCtx(w->zstd, w->packed, w->packed_size, data, len, LEVEL);
+    n = ZSTD_compressCCtx(w->zstd, w->packed, w->packed_size, data, len, ZSTD_LEVEL);
     if (!ZSTD_isError(n) && n < len - len / 16) {
         r.kind = DELTA_ZSTD;
         r.stored = (uint32_t)n;
         data = w->packed;
     }
-    return put(w, &r, data, e);
+    return append_record(w, &r, data, e);
 }
 
 void delta_size(const struct delta_writer *w, uint64_t *stored, uint64_t *changed)
@@ -350,8 +350,8 @@ int delta_end(struct delta_writer *w, bool last, struct err *e)
 
     w->head.last = last;
     (void)delta_put_record(&w->out, &end, NULL);
-    buf_u64(&w->out, delta_chain(w->chain, w->records));
-    rc = flush(w, e);
+    buf_u64(&w->out, delta_chain_checksum(w->chain, w->records));
+    rc = flush_writer(w, e);
     delta_put_head(&head, &w->head);
     if (rc == RC_OK) {
         rc = head.failed ? err_set(e, RC_NO_MEMORY, "out of memory")
@@ -378,7 +378,7 @@ struct delta_reader {
     uint64_t offset;
 };
 
-static int damaged(const struct delta_reader *r, const char *how, struct err *e)
+static int fail_damaged(const struct delta_reader *r, const char *how, struct err *e)
 {
     return err_set(e, RC_BAD_INPUT, "the file of changed disk blocks is damaged: %s after %llu records", how,
                    (unsigned long long)r->records);
@@ -386,7 +386,7 @@ static int damaged(const struct delta_reader *r, const char *how, struct err *e)
 
 /* Buffers `want` bytes at r->in + r->from. *have is the number available, which is less only at the end of
  * the file. */
-static int fill(struct delta_reader *r, size_t want, size_t *have, struct err *e)
+static int fill_buffer(struct delta_reader *r, size_t want, size_t *have, struct err *e)
 {
     if (r->to - r->from < want) {
         memmove(r->in, r->in + r->from, r->to - r->from);
@@ -409,19 +409,19 @@ static int fill(struct delta_reader *r, size_t want, size_t *have, struct err *e
     return RC_OK;
 }
 
-static int need(struct delta_reader *r, size_t want, struct err *e)
+static int require_bytes(struct delta_reader *r, size_t want, struct err *e)
 {
     size_t have = 0;
-    int rc = fill(r, want, &have, e);
+    int rc = fill_buffer(r, want, &have, e);
 
-    return rc == RC_OK && have < want ? damaged(r, "unexpected end of file", e) : rc;
+    return rc == RC_OK && have < want ? fail_damaged(r, "unexpected end of file", e) : rc;
 }
 
 static int read_head(struct delta_reader *r, struct delta_head *head, struct err *e)
 {
     uint32_t version;
     size_t len;
-    int rc = need(r, DELTA_PREFIX, e);
+    int rc = require_bytes(r, DELTA_PREFIX, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -437,7 +437,7 @@ static int read_head(struct delta_reader *r, struct delta_head *head, struct err
         return err_set(e, RC_BAD_INPUT,
                        "the file of changed disk blocks is incomplete or has an unknown format");
     }
-    rc = need(r, len, e);
+    rc = require_bytes(r, len, e);
     if (rc == RC_OK && !delta_get_head(r->in, len, &r->head)) {
         rc = err_set(e, RC_BAD_INPUT, "the file of changed disk blocks has a damaged header");
     }
@@ -470,7 +470,7 @@ int delta_open(struct delta_reader **out, int fd, struct delta_head *head, struc
 }
 
 /* Validates a record's fields, before its data is read. */
-static bool is_possible(const struct delta_reader *r, const struct delta_record *x)
+static bool is_valid_record(const struct delta_reader *r, const struct delta_record *x)
 {
     uint64_t size = x->disk < r->head.disks ? r->head.disk[x->disk].size : 0;
     bool in_order = x->disk > r->disk || (x->disk == r->disk && x->offset >= r->offset);
@@ -491,21 +491,21 @@ static bool is_possible(const struct delta_reader *r, const struct delta_record 
 }
 
 /* Checks that the last record is followed by the overall checksum and nothing else. */
-static int check_end(struct delta_reader *r, struct err *e)
+static int check_trailer(struct delta_reader *r, struct err *e)
 {
     size_t have = 0;
-    int rc = fill(r, 9, &have, e);
+    int rc = fill_buffer(r, 9, &have, e);
     struct rd sum;
 
     rd_init(&sum, r->in + r->from, have < 8 ? have : 8);
-    if (rc == RC_OK && (have != 8 || rd_u64(&sum) != delta_chain(r->chain, r->records))) {
-        rc = damaged(r, "invalid trailer", e);
+    if (rc == RC_OK && (have != 8 || rd_u64(&sum) != delta_chain_checksum(r->chain, r->records))) {
+        rc = fail_damaged(r, "invalid trailer", e);
     }
     return rc;
 }
 
-static int unpack(struct delta_reader *r, const struct delta_record *x, struct delta_extent *out,
-                  struct err *e)
+static int unpack_record(struct delta_reader *r, const struct delta_record *x, struct delta_extent *out,
+                         struct err *e)
 {
     const uint8_t *data = r->in + r->from;
 
@@ -514,7 +514,7 @@ static int unpack(struct delta_reader *r, const struct delta_record *x, struct d
         out->data = data;
     } else if (x->kind == DELTA_ZSTD) {
         if (ZSTD_decompressDCtx(r->zstd, r->block, x->len, data, x->stored) != x->len) {
-            return damaged(r, "decompression failed", e);
+            return fail_damaged(r, "decompression failed", e);
         }
         out->data = r->block;
     }
@@ -526,32 +526,32 @@ int delta_next(struct delta_reader *r, struct delta_extent *out, struct err *e)
 {
     struct delta_record x;
     const uint8_t *bytes;
-    int rc = need(r, DELTA_RECORD, e);
+    int rc = require_bytes(r, DELTA_RECORD, e);
 
     if (rc != RC_OK) {
         return rc;
     }
     delta_get_record(r->in + r->from, &x);
-    if (!is_possible(r, &x)) {
-        return damaged(r, "invalid record", e);
+    if (!is_valid_record(r, &x)) {
+        return fail_damaged(r, "invalid record", e);
     }
-    rc = need(r, DELTA_RECORD + x.stored, e);
+    rc = require_bytes(r, DELTA_RECORD + x.stored, e);
     if (rc != RC_OK) {
         return rc;
     }
     bytes = r->in + r->from;
-    if (!delta_is_sound(bytes, bytes + DELTA_RECORD)) {
-        return damaged(r, "checksum mismatch", e);
+    if (!is_record_checksum_ok(bytes, bytes + DELTA_RECORD)) {
+        return fail_damaged(r, "checksum mismatch", e);
     }
     r->from += DELTA_RECORD;
     if (x.kind == DELTA_END) {
-        return check_end(r, e);
+        return check_trailer(r, e);
     }
     r->disk = x.disk;
     r->offset = x.offset + x.len;
     r->records++;
-    r->chain = delta_chain(r->chain, x.sum);
-    return unpack(r, &x, out, e);
+    r->chain = delta_chain_checksum(r->chain, x.sum);
+    return unpack_record(r, &x, out, e);
 }
 
 void delta_close(struct delta_reader *r)

@@ -41,6 +41,6 @@ void delta_put_head(struct buf *b, const struct delta_head *head);
 /* Encodes a record and its r->stored bytes of data. Computes and returns the checksum; r->sum is ignored. */
 uint64_t delta_put_record(struct buf *b, const struct delta_record *r, const void *data);
 /* Adds a record's checksum to the running checksum of all records. */
-uint64_t delta_chain(uint64_t chain, uint64_t sum);
+uint64_t delta_chain_checksum(uint64_t chain, uint64_t sum);
 
 #endif

@@ -26,7 +26,7 @@ struct disk {
     bool zero;
 };
 
-static int fail(const struct disk *d, const char *what, struct err *e)
+static int fail_nbd(const struct disk *d, const char *what, struct err *e)
 {
     int why = nbd_get_errno();
 
@@ -44,9 +44,9 @@ static int fail(const struct disk *d, const char *what, struct err *e)
  * wait forever and hold the lock on the images. $0 is our pid: the test covers our death before setpriv
  * took effect.
  */
-#define WITH_US "[ \"$PPID\" = \"$0\" ] && exec \"$@\""
+#define EXEC_IF_PARENT_ALIVE "[ \"$PPID\" = \"$0\" ] && exec \"$@\""
 
-static int start(struct disk *d, struct err *e)
+static int start_qemu_nbd(struct disk *d, struct err *e)
 {
     char us[16];
     const char *const args[] = {"setpriv",
@@ -54,7 +54,7 @@ static int start(struct disk *d, struct err *e)
                                 "KILL",
                                 "sh",
                                 "-c",
-                                WITH_US,
+                                EXEC_IF_PARENT_ALIVE,
                                 us,
                                 "qemu-nbd",
                                 "-f",
@@ -69,7 +69,7 @@ static int start(struct disk *d, struct err *e)
     d->nbd = nbd_create();
     if (d->nbd == NULL || nbd_add_meta_context(d->nbd, LIBNBD_CONTEXT_BASE_ALLOCATION) < 0 ||
         nbd_connect_systemd_socket_activation(d->nbd, (char **)(uintptr_t)args) < 0) {
-        (void)fail(d, "open", e);
+        (void)fail_nbd(d, "open", e);
         err_hint(e,
                  "check that qemu-nbd is installed (package qemu-utils), and inspect the image: qemu-img "
                  "info --backing-chain %s",
@@ -78,7 +78,7 @@ static int start(struct disk *d, struct err *e)
     }
     size = nbd_get_size(d->nbd);
     d->size = size > 0 ? (uint64_t)size : 0;
-    return size > 0 ? RC_OK : fail(d, "get the size of", e);
+    return size > 0 ? RC_OK : fail_nbd(d, "get the size of", e);
 }
 
 int disk_open(struct disk **out, const char *path, bool write, struct err *e)
@@ -92,7 +92,7 @@ int disk_open(struct disk **out, const char *path, bool write, struct err *e)
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
     d->write = write;
-    rc = start(d, e);
+    rc = start_qemu_nbd(d, e);
     if (rc != RC_OK) {
         d->write = false;
         (void)disk_close(d, NULL);
@@ -104,7 +104,7 @@ int disk_open(struct disk **out, const char *path, bool write, struct err *e)
 
 int disk_write(struct disk *d, uint64_t offset, const void *data, uint32_t len, struct err *e)
 {
-    return nbd_pwrite(d->nbd, data, len, offset, 0) == 0 ? RC_OK : fail(d, "write", e);
+    return nbd_pwrite(d->nbd, data, len, offset, 0) == 0 ? RC_OK : fail_nbd(d, "write", e);
 }
 
 int disk_zero(struct disk *d, uint64_t offset, uint64_t len, struct err *e)
@@ -113,7 +113,7 @@ int disk_zero(struct disk *d, uint64_t offset, uint64_t len, struct err *e)
         uint64_t n = len < ZERO_MAX ? len : ZERO_MAX;
 
         if (nbd_zero(d->nbd, n, offset, 0) < 0) {
-            return fail(d, "write zeros to", e);
+            return fail_nbd(d, "write zeros to", e);
         }
         offset += n;
         len -= n;
@@ -123,7 +123,7 @@ int disk_zero(struct disk *d, uint64_t offset, uint64_t len, struct err *e)
 
 int disk_read(struct disk *d, uint64_t offset, void *data, uint32_t len, struct err *e)
 {
-    return nbd_pread(d->nbd, data, len, offset, 0) == 0 ? RC_OK : fail(d, "read", e);
+    return nbd_pread(d->nbd, data, len, offset, 0) == 0 ? RC_OK : fail_nbd(d, "read", e);
 }
 
 uint64_t disk_size(const struct disk *d)
@@ -132,7 +132,8 @@ uint64_t disk_size(const struct disk *d)
 }
 
 /* Keeps only the first extent of a reply, because the next query starts where it ends. */
-static int heard(void *arg, const char *context, uint64_t offset, uint32_t *entries, size_t n, int *error)
+static int on_block_status(void *arg, const char *context, uint64_t offset, uint32_t *entries, size_t n,
+                           int *error)
 {
     struct disk *d = arg;
 
@@ -152,9 +153,9 @@ int disk_extent(struct disk *d, uint64_t offset, uint64_t *len, bool *zero, stru
 
     if (offset < d->from || offset >= d->to) {
         d->from = d->to = offset;
-        if (nbd_block_status(d->nbd, ask, offset, (nbd_extent_callback){.callback = heard, .user_data = d},
-                             0) < 0) {
-            return fail(d, "get the allocation map of", e);
+        if (nbd_block_status(d->nbd, ask, offset,
+                             (nbd_extent_callback){.callback = on_block_status, .user_data = d}, 0) < 0) {
+            return fail_nbd(d, "get the allocation map of", e);
         }
         if (d->to <= offset) {
             return err_set(e, RC_IO, "qemu-nbd returned no allocation map for '%s'", d->path);
@@ -173,7 +174,7 @@ int disk_close(struct disk *d, struct err *e)
         return RC_OK;
     }
     if (d->write && nbd_flush(d->nbd, 0) < 0) {
-        rc = fail(d, "sync", e);
+        rc = fail_nbd(d, "sync", e);
     }
     if (d->nbd != NULL) {
         (void)nbd_shutdown(d->nbd, 0);
@@ -198,7 +199,7 @@ int image_sync(const char *path, struct err *e)
                                      : err_set(e, RC_IO, "cannot sync '%s': %s", path, strerror(errno));
 }
 
-int image_make(const char *path, uint64_t size, const char *below, struct err *e)
+int image_create(const char *path, uint64_t size, const char *below, struct err *e)
 {
     struct qcow2 like = {
         .size = size, .version = 3, .cluster_bits = CLUSTER_BITS, .refcount_bits = REFCOUNT_BITS};
@@ -225,12 +226,12 @@ int image_resize(const char *path, uint64_t size, struct err *e)
     return rc == RC_OK ? image_sync(path, e) : rc;
 }
 
-int image_merge(const char *path, struct err *e)
+int image_commit(const char *path, struct err *e)
 {
     return program_run((const char *const[]){"qemu-img", "commit", "-q", "-d", "-f", "qcow2", path, NULL}, e);
 }
 
-int image_put_on(const char *path, const char *below, struct err *e)
+int image_rebase(const char *path, const char *below, struct err *e)
 {
     int rc = program_run((const char *const[]){"qemu-img", "rebase", "-q", "-u", "-f", "qcow2", "-F", "qcow2",
                                                "-b", below, path, NULL},

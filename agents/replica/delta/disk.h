@@ -27,12 +27,12 @@ int disk_close(struct disk *d, struct err *e);
 
 int image_sync(const char *path, struct err *e);
 /* Creates an empty image. `below` is its backing file, or NULL. */
-int image_make(const char *path, uint64_t size, const char *below, struct err *e);
+int image_create(const char *path, uint64_t size, const char *below, struct err *e);
 int image_resize(const char *path, uint64_t size, struct err *e);
 /* Commits the image's data into its backing file. An interruption is harmless, because the image still
  * hides those blocks. */
-int image_merge(const char *path, struct err *e);
+int image_commit(const char *path, struct err *e);
 /* Changes the image's backing file to `below`, which must have the same contents as the old one. */
-int image_put_on(const char *path, const char *below, struct err *e);
+int image_rebase(const char *path, const char *below, struct err *e);
 
 #endif

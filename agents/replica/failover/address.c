@@ -29,8 +29,8 @@ struct text {
     size_t len;
 };
 
-static void add(struct text *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static void add(struct text *t, const char *fmt, ...)
+static void append_format(struct text *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void append_format(struct text *t, const char *fmt, ...)
 {
     va_list ap;
 
@@ -41,40 +41,40 @@ static void add(struct text *t, const char *fmt, ...)
 }
 
 /* Appends all entries of one kind as a netplan list. */
-static void add_list(struct text *t, const char *address, enum guest_address_kind kind, const char *head,
-                     const char *indent)
+static void append_netplan_list(struct text *t, const char *address, enum guest_address_kind kind,
+                                const char *head, const char *indent)
 {
     struct guest_address one;
     bool any = false;
 
     while (guest_address_next(&address, &one)) {
         if (one.kind == kind) {
-            add(t, "%s%s- '%s'\n", any ? "" : head, indent, one.text);
+            append_format(t, "%s%s- '%s'\n", any ? "" : head, indent, one.text);
             any = true;
         }
     }
 }
 
 /* Writes cloud-init's network configuration in version 2, which is netplan's format. */
-static void network_config(struct text *t, const char *mac, const char *address)
+static void write_network_config(struct text *t, const char *mac, const char *address)
 {
     struct guest_address one;
     const char *at = address;
     bool any = false;
 
-    add(t, "version: 2\nethernets:\n  card0:\n    match: {macaddress: '%s'}\n", mac);
-    add_list(t, address, GUEST_ADDRESS, "    addresses:\n", "    ");
+    append_format(t, "version: 2\nethernets:\n  card0:\n    match: {macaddress: '%s'}\n", mac);
+    append_netplan_list(t, address, GUEST_ADDRESS, "    addresses:\n", "    ");
     while (guest_address_next(&at, &one)) {
         if (one.kind == GUEST_GATEWAY) {
-            add(t, "%s    - {to: '%s', via: '%s'}\n", any ? "" : "    routes:\n",
-                one.six ? "::/0" : "0.0.0.0/0", one.text);
+            append_format(t, "%s    - {to: '%s', via: '%s'}\n", any ? "" : "    routes:\n",
+                          one.six ? "::/0" : "0.0.0.0/0", one.text);
             any = true;
         }
     }
-    add_list(t, address, GUEST_DNS, "    nameservers:\n      addresses:\n", "      ");
+    append_netplan_list(t, address, GUEST_DNS, "    nameservers:\n      addresses:\n", "      ");
 }
 
-static int make_disk(const char *path, const char *mac, const char *address, struct err *err)
+static int make_cloud_init_image(const char *path, const char *mac, const char *address, struct err *err)
 {
     struct text network = {.len = 0}, meta = {.len = 0};
     uint8_t *image = malloc(FAT_BYTES);
@@ -83,9 +83,9 @@ static int make_disk(const char *path, const char *mac, const char *address, str
     if (image == NULL) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    network_config(&network, mac, address);
-    add(&meta, "instance-id: clusterd-%lld\n",
-        (long long)time(NULL)); /* a new ID makes cloud-init apply the config */
+    write_network_config(&network, mac, address);
+    append_format(&meta, "instance-id: clusterd-%lld\n",
+                  (long long)time(NULL)); /* a new ID makes cloud-init apply the config */
     rc = fat_make(image, "CIDATA",
                   (const struct fat_file[]){
                       {"meta-data", meta.data}, {"user-data", user_data}, {"network-config", network.data}},
@@ -98,7 +98,7 @@ static int make_disk(const char *path, const char *mac, const char *address, str
 
 /* ---- the definition ---- */
 
-static xmlNode *first(const xmlNode *devices, const char *name)
+static xmlNode *first_child_named(const xmlNode *devices, const char *name)
 {
     xmlNode *n = devices != NULL ? devices->children : NULL;
 
@@ -108,7 +108,7 @@ static xmlNode *first(const xmlNode *devices, const char *name)
     return n;
 }
 
-static void attribute(const xmlNode *n, const char *name, char out[64])
+static void get_attribute(const xmlNode *n, const char *name, char out[64])
 {
     xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
 
@@ -120,10 +120,10 @@ static void attribute(const xmlNode *n, const char *name, char out[64])
  * driver. */
 static void add_disk(xmlNode *devices, const char *path)
 {
-    xmlNode *disk = first(devices, "disk"), *n, *part;
+    xmlNode *disk = first_child_named(devices, "disk"), *n, *part;
     char bus[64];
 
-    attribute(disk != NULL ? xml_child(disk, "target", true) : NULL, "bus", bus);
+    get_attribute(disk != NULL ? xml_child(disk, "target", true) : NULL, "bus", bus);
     n = xmlNewChild(devices, NULL, X("disk"), NULL);
     (void)xmlSetProp(n, X("type"), X("file"));
     (void)xmlSetProp(n, X("device"), X("disk"));
@@ -142,22 +142,22 @@ static void add_disk(xmlNode *devices, const char *path)
     (void)xmlNewChild(n, NULL, X("readonly"), NULL);
 }
 
-char *address_give(const char *xml, const char *address, const char *path, struct err *err)
+char *address_add_cloud_init_disk(const char *xml, const char *address, const char *path, struct err *err)
 {
     xmlDoc *doc = xml_read(xml, strlen(xml), "the VM's definition", err);
     xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL,
             *devices = xml_child(root, "devices", true);
-    const xmlNode *card = first(devices, "interface");
+    const xmlNode *card = first_child_named(devices, "interface");
     char mac[64], *out = NULL;
 
-    attribute(card != NULL ? xml_child(card, "mac", true) : NULL, "address", mac);
+    get_attribute(card != NULL ? xml_child(card, "mac", true) : NULL, "address", mac);
     if (mac[0] == '\0' || strspn(mac, "0123456789abcdefABCDEF:") != strlen(mac)) {
         (void)err_set(err, RC_REFUSED,
                       "cannot assign address %s: the VM has no network interface with a MAC address",
                       address);
-    } else if (make_disk(path, mac, address, err) == RC_OK) {
+    } else if (make_cloud_init_image(path, mac, address, err) == RC_OK) {
         add_disk(devices, path);
-        out = adapt_text(doc, err);
+        out = adapt_serialize(doc, err);
     }
     xmlFreeDoc(doc);
     return out;
@@ -181,7 +181,7 @@ struct fat {
     unsigned cluster; /* the next free cluster */
 };
 
-static void put(uint8_t *at, unsigned bytes, uint32_t value)
+static void put_little_endian(uint8_t *at, unsigned bytes, uint32_t value)
 {
     for (unsigned i = 0; i < bytes; i++) {
         at[i] = (uint8_t)(value >> (8 * i));
@@ -198,23 +198,23 @@ static void put_name(uint8_t *at, unsigned width, const char *name)
 
 static void put_boot_sector(uint8_t *s, const char *label)
 {
-    put(s, 3, 0x903ceb); /* a jump instruction, which some drivers check */
+    put_little_endian(s, 3, 0x903ceb); /* a jump instruction, which some drivers check */
     put_name(s + 3, 8, "MSDOS5.0");
-    put(s + 11, 2, FAT_SECTOR);
+    put_little_endian(s + 11, 2, FAT_SECTOR);
     s[13] = 1; /* sectors per cluster */
-    put(s + 14, 2, 1);
+    put_little_endian(s + 14, 2, 1);
     s[16] = 2;
-    put(s + 17, 2, ROOT_ENTRIES);
-    put(s + 19, 2, FAT_SECTORS);
+    put_little_endian(s + 17, 2, ROOT_ENTRIES);
+    put_little_endian(s + 19, 2, FAT_SECTORS);
     s[21] = 0xf0;
-    put(s + 22, 2, TABLE_SECTORS);
-    put(s + 24, 2, 18);
-    put(s + 26, 2, 2);
+    put_little_endian(s + 22, 2, TABLE_SECTORS);
+    put_little_endian(s + 24, 2, 18);
+    put_little_endian(s + 26, 2, 2);
     s[38] = 0x29;
-    put(s + 39, 4, 0x636c7573); /* arbitrary volume serial number */
+    put_little_endian(s + 39, 4, 0x636c7573); /* arbitrary volume serial number */
     put_name(s + 43, 11, label);
     put_name(s + 54, 8, "FAT12");
-    put(s + 510, 2, 0xaa55);
+    put_little_endian(s + 510, 2, 0xaa55);
 }
 
 /* Sets a cluster's 12-bit entry in both FATs. */
@@ -258,7 +258,7 @@ static void put_long_name(struct fat *f, const char *name, const uint8_t alias[1
         for (unsigned i = 0; i < PER_PART; i++) {
             size_t at = (part - 1) * PER_PART + i;
 
-            put(e + places[i], 2, at < len ? (uint8_t)name[at] : at == len ? 0 : 0xffff);
+            put_little_endian(e + places[i], 2, at < len ? (uint8_t)name[at] : at == len ? 0 : 0xffff);
         }
     }
 }
@@ -275,9 +275,9 @@ static void add_file(struct fat *f, const struct fat_file *file, unsigned number
     e = add_entry(f);
     memcpy(e, alias, 11);
     e[11] = 0x20;
-    put(e + 24, 2, 0x21); /* 1980-01-01 */
-    put(e + 26, 2, size > 0 ? first : 0);
-    put(e + 28, 4, (uint32_t)size);
+    put_little_endian(e + 24, 2, 0x21); /* 1980-01-01 */
+    put_little_endian(e + 26, 2, size > 0 ? first : 0);
+    put_little_endian(e + 28, 4, (uint32_t)size);
     memcpy(f->out + (size_t)(DATA + first - 2) * FAT_SECTOR, file->text, size);
     for (unsigned i = 1; i <= clusters; i++) {
         link_cluster(f, first + i - 1, i < clusters ? first + i : LAST);

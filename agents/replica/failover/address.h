@@ -15,7 +15,7 @@
  * common/guest_address.h, and applies to the VM's first network interface. Returns the new XML, owned by
  * the caller, or NULL with err set.
  */
-char *address_give(const char *xml, const char *address, const char *path, struct err *err);
+char *address_add_cloud_init_disk(const char *xml, const char *address, const char *path, struct err *err);
 
 /* ---- FAT images ---- */
 

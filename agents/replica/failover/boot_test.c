@@ -37,8 +37,8 @@ struct copy {
 /* ---- choosing a replica ---- */
 
 /* Fills `c` for the replica directory `entry`, which is named NAME-UUID. Returns false for other names. */
-static bool copy_of(struct copy *c, const struct boot_tester *p, const struct work_site *site,
-                    const char *entry)
+static bool init_test_copy(struct copy *c, const struct boot_tester *p, const struct work_site *site,
+                           const char *entry)
 {
     size_t len = strlen(entry);
 
@@ -54,21 +54,21 @@ static bool copy_of(struct copy *c, const struct boot_tester *p, const struct wo
 }
 
 /* True if the replica has a complete recovery point and has not failed over. */
-static bool is_whole(const char *folder)
+static bool is_testable_replica(const char *folder)
 {
     CLEANUP(store_close) struct store s = STORE_INIT;
 
-    return store_look(&s, folder, NULL) == RC_OK && s.state == STORE_RECEIVING && s.points > 0;
+    return store_open_readonly(&s, folder, NULL) == RC_OK && s.state == STORE_RECEIVING && s.points > 0;
 }
 
-static int64_t due_ms(const struct proof *p)
+static int64_t due_ms(const struct boot_test_result *p)
 {
-    return p->tried_ms == 0
-               ? 0
-               : p->tried_ms + (p->error[0] != '\0' || p->waits[0] != '\0' ? PROVE_AGAIN_MS : PROVE_EVERY_MS);
+    return p->tried_ms == 0 ? 0
+                            : p->tried_ms + (p->error[0] != '\0' || p->waits[0] != '\0' ? BOOT_TEST_RETRY_MS
+                                                                                        : BOOT_TEST_EVERY_MS);
 }
 
-static DIR *open_folder(const struct work_site *site, const char *what)
+static DIR *open_site_dir(const struct work_site *site, const char *what)
 {
     char path[PATH];
 
@@ -77,19 +77,19 @@ static DIR *open_folder(const struct work_site *site, const char *what)
 }
 
 /* Finds the replica whose test is most overdue. Returns false if none is due. */
-static bool find_due(const struct boot_tester *p, const struct work_site *site, struct copy *found)
+static bool find_due_replica(const struct boot_tester *p, const struct work_site *site, struct copy *found)
 {
     int64_t first = realtime_ms() + 1;
-    AUTO_CLOSEDIR DIR *d = open_folder(site, "replicas");
+    AUTO_CLOSEDIR DIR *d = open_site_dir(site, "replicas");
     const struct dirent *f;
-    struct proof proof;
+    struct boot_test_result proof;
     struct copy c;
     bool any = false;
 
     while (d != NULL && (f = readdir(d)) != NULL) {
-        if (copy_of(&c, p, site, f->d_name)) {
-            proof_read(&proof, c.replica);
-            if (due_ms(&proof) < first && is_whole(c.replica)) {
+        if (init_test_copy(&c, p, site, f->d_name)) {
+            boot_test_result_read(&proof, c.replica);
+            if (due_ms(&proof) < first && is_testable_replica(c.replica)) {
                 first = due_ms(&proof);
                 *found = c;
                 any = true;
@@ -101,8 +101,8 @@ static bool find_due(const struct boot_tester *p, const struct work_site *site, 
 
 /* ---- the test VM in the cluster ---- */
 
-static int ask(const struct copy *c, const char *command, struct json_object *args,
-               struct json_object **answer, struct err *e)
+static int call_for_test_vm(const struct copy *c, const char *command, struct json_object *args,
+                            struct json_object **answer, struct err *e)
 {
     AUTO_JSON struct json_object *any = NULL;
 
@@ -112,13 +112,13 @@ static int ask(const struct copy *c, const char *command, struct json_object *ar
 
 /* Returns the output of `vm show` for the test VM, owned by the caller. Returns NULL if no VM of that name
  * uses this test's images. */
-static struct json_object *show(const struct copy *c)
+static struct json_object *show_test_vm(const struct copy *c)
 {
     AUTO_JSON struct json_object *vm = NULL;
     struct json_object *disks;
     const char *disk;
 
-    if (ask(c, "vm show", json_object_new_object(), &vm, NULL) != RC_OK) {
+    if (call_for_test_vm(c, "vm show", json_object_new_object(), &vm, NULL) != RC_OK) {
         return NULL;
     }
     disks = get_json(vm, "disks");
@@ -134,7 +134,7 @@ static bool is_busy(struct json_object *vm)
     return get_json(vm, "operation") != NULL;
 }
 
-static int add(const struct copy *c, const char *xml, struct err *e)
+static int add_test_vm(const struct copy *c, const char *xml, struct err *e)
 {
     struct json_object *args = json_object_new_object(), *set = json_object_new_object();
 
@@ -161,25 +161,25 @@ static void remove_console(const struct copy *c)
     }
 }
 
-static int end_vm(const struct copy *c, struct err *e)
+static int remove_test_vm(const struct copy *c, struct err *e)
 {
-    struct json_object *vm = show(c);
+    struct json_object *vm = show_test_vm(c);
     AUTO_JSON struct json_object *args = json_object_new_object();
     AUTO_JSON struct json_object *disks = json_object_get(get_json(vm, "disks"));
     int rc = RC_OK;
 
     put_bool(args, "force", true);
     if (vm != NULL) { /* harmlessly refused if the VM is already stopped */
-        (void)ask(c, "vm stop", json_object_get(args), NULL, NULL);
+        (void)call_for_test_vm(c, "vm stop", json_object_get(args), NULL, NULL);
     }
     for (unsigned i = 0; vm != NULL && i < END_LOOKS; i++) {
-        rc = is_busy(vm) ? RC_BUSY : ask(c, "vm remove", json_object_new_object(), NULL, e);
+        rc = is_busy(vm) ? RC_BUSY : call_for_test_vm(c, "vm remove", json_object_new_object(), NULL, e);
         if (rc == RC_OK) {
             break;
         }
         c->p->rest();
         json_object_put(vm);
-        vm = show(c);
+        vm = show_test_vm(c);
     }
     if (vm == NULL || rc == RC_OK) {
         copy_firmware_delete(disks);
@@ -189,16 +189,16 @@ static int end_vm(const struct copy *c, struct err *e)
 }
 
 /* Removes the test VM and all its files. */
-static int end_copy(const struct copy *c, struct err *e)
+static int delete_test_copy(const struct copy *c, struct err *e)
 {
     struct store s;
-    int rc = end_vm(c, e);
+    int rc = remove_test_vm(c, e);
 
     for (unsigned i = 0; rc == RC_OK && i < END_LOOKS; i++) {
         remove_console(c);
         rc = store_open(&s, c->replica, false, e);
         if (rc == RC_OK) {
-            rc = store_test_end(&s, c->folder, e);
+            rc = store_delete_test_copy(&s, c->folder, e);
             store_close(&s);
         }
         if (rc != RC_BUSY) {
@@ -212,22 +212,22 @@ static int end_copy(const struct copy *c, struct err *e)
 }
 
 /* Removes test copies left by a killed process, or by another node that ran the tests before. */
-static int end_leftovers(const struct boot_tester *p, const struct work_site *site, struct err *e)
+static int delete_leftover_copies(const struct boot_tester *p, const struct work_site *site, struct err *e)
 {
-    AUTO_CLOSEDIR DIR *d = open_folder(site, "replica-proofs");
+    AUTO_CLOSEDIR DIR *d = open_site_dir(site, "replica-proofs");
     const struct dirent *f;
     struct copy c;
     int rc = RC_OK;
 
     while (d != NULL && rc == RC_OK && (f = readdir(d)) != NULL) {
-        rc = copy_of(&c, p, site, f->d_name) ? end_copy(&c, e) : RC_OK;
+        rc = init_test_copy(&c, p, site, f->d_name) ? delete_test_copy(&c, e) : RC_OK;
     }
     return rc;
 }
 
 /* ---- watching the boot ---- */
 
-static int begin_copy(const struct copy *c, struct err *e)
+static int create_test_copy(const struct copy *c, struct err *e)
 {
     AUTO_FREE char *xml = NULL;
     AUTO_FREE char *adapted = NULL;
@@ -236,13 +236,13 @@ static int begin_copy(const struct copy *c, struct err *e)
     int rc = store_open(&s, c->replica, false, e);
 
     if (rc == RC_OK) {
-        rc = store_test(&s, 0, c->folder, &xml, e);
+        rc = store_create_test_copy(&s, 0, c->folder, &xml, e);
         store_close(&s);
     }
     (void)snprintf(console, sizeof console, "%s/" CONSOLE, c->folder);
     if (rc == RC_OK) {
-        adapted = adapt_for_proof(xml, console, e);
-        rc = adapted != NULL ? add(c, adapted, e) : RC_BAD_INPUT;
+        adapted = adapt_for_boot_test(xml, console, e);
+        rc = adapted != NULL ? add_test_vm(c, adapted, e) : RC_BAD_INPUT;
     }
     return rc;
 }
@@ -275,12 +275,12 @@ static bool read_console(const struct copy *c, char last[200])
 
 /* True if clusterd has disallowed boot tests twice in a row. A brief wait by another VM does not abort the
  * test. */
-static bool is_in_the_way(const struct copy *c, unsigned *times)
+static bool must_yield_capacity(const struct copy *c, unsigned *times)
 {
     CLEANUP(work_fini) struct work w = {.sites = 0};
     const struct work_site *site;
 
-    if (work_ask(c->p->daemon, &w, NULL) == RC_OK) {
+    if (work_fetch(c->p->daemon, &w, NULL) == RC_OK) {
         site = work_site(&w, c->site->name);
         *times = site != NULL && site->prove ? 0 : *times + 1;
     }
@@ -288,7 +288,7 @@ static bool is_in_the_way(const struct copy *c, unsigned *times)
 }
 
 /* Records the result for a test VM that has stopped or never started. */
-static void judge_end(struct json_object *vm, bool ran, struct proof *proof)
+static void record_stopped_result(struct json_object *vm, bool ran, struct boot_test_result *proof)
 {
     const char *error = message_text(vm, "error");
     struct json_object *ended = get_json(vm, "ended");
@@ -305,7 +305,8 @@ static void judge_end(struct json_object *vm, bool ran, struct proof *proof)
 }
 
 /* Checks the test VM once. Returns true if the result is now known. */
-static bool look(const struct copy *c, struct json_object *vm, bool *ran, struct proof *proof)
+static bool check_boot_progress(const struct copy *c, struct json_object *vm, bool *ran,
+                                struct boot_test_result *proof)
 {
     bool runs = strcmp(message_text(vm, "state"), "running") == 0;
     char last[200];
@@ -324,13 +325,13 @@ static bool look(const struct copy *c, struct json_object *vm, bool *ran, struct
     }
     *ran = *ran || runs;
     if (!runs && !is_busy(vm)) {
-        judge_end(vm, *ran, proof);
+        record_stopped_result(vm, *ran, proof);
         return true;
     }
     return false;
 }
 
-static void say_silent(const struct copy *c, struct proof *proof)
+static void record_boot_timeout(const struct copy *c, struct boot_test_result *proof)
 {
     char last[200];
 
@@ -338,45 +339,45 @@ static void say_silent(const struct copy *c, struct proof *proof)
     (void)snprintf(proof->error, sizeof proof->error,
                    "neither the guest agent nor the serial console showed a completed boot within %d "
                    "minutes; last console output: %s",
-                   PROVE_LOOKS * PROVE_LOOK_S / 60, last[0] != '\0' ? last : "none");
+                   BOOT_TEST_POLLS * BOOT_TEST_POLL_S / 60, last[0] != '\0' ? last : "none");
 }
 
-static void watch(const struct copy *c, struct proof *proof)
+static void watch_boot(const struct copy *c, struct boot_test_result *proof)
 {
     unsigned needed = 0;
     bool ran = false, known = false;
 
-    for (unsigned i = 0; i < PROVE_LOOKS && !known; i++) {
+    for (unsigned i = 0; i < BOOT_TEST_POLLS && !known; i++) {
         AUTO_JSON struct json_object *vm = NULL;
 
         c->p->rest();
-        if (is_in_the_way(c, &needed)) {
+        if (must_yield_capacity(c, &needed)) {
             (void)snprintf(proof->waits, sizeof proof->waits,
                            "the boot test was postponed because the cluster is busy (a node is lost or "
                            "draining, or another VM is waiting to start)");
             return;
         }
-        vm = show(c);
-        known = look(c, vm, &ran, proof);
+        vm = show_test_vm(c);
+        known = check_boot_progress(c, vm, &ran, proof);
     }
     if (!known) {
-        say_silent(c, proof);
+        record_boot_timeout(c, proof);
     }
 }
 
-static void try(const struct copy *c, struct proof *proof)
+static void run_boot_test(const struct copy *c, struct boot_test_result *proof)
 {
     int64_t begin = realtime_ms();
     struct err e = ERR_INIT;
-    int rc = begin_copy(c, &e);
+    int rc = create_test_copy(c, &e);
 
     proof->by[0] = proof->waits[0] = '\0';
     if (rc == RC_OK) {
-        rc = ask(c, "vm start", json_object_new_object(), NULL, &e);
+        rc = call_for_test_vm(c, "vm start", json_object_new_object(), NULL, &e);
         if (rc != RC_OK) { /* the cluster has no spare capacity */
             (void)snprintf(proof->waits, sizeof proof->waits, "%s", e.msg);
         } else {
-            watch(c, proof);
+            watch_boot(c, proof);
         }
     } else if (rc == RC_BUSY || rc == RC_UNREACHABLE || rc == RC_TIMED_OUT || rc == RC_NO_QUORUM) {
         (void)snprintf(proof->waits, sizeof proof->waits, "%s", e.msg);
@@ -393,22 +394,22 @@ static void try(const struct copy *c, struct proof *proof)
 
 /* ---- reporting to clusterd ---- */
 
-static void report(const struct boot_tester *p, const struct work_site *site)
+static void report_test_results(const struct boot_tester *p, const struct work_site *site)
 {
     struct json_object *args = json_object_new_object();
-    AUTO_CLOSEDIR DIR *d = open_folder(site, "replicas");
+    AUTO_CLOSEDIR DIR *d = open_site_dir(site, "replicas");
     int64_t proven_ms = realtime_ms(), tried_ms = 0;
     unsigned replicas = 0, unproven = 0;
     const struct dirent *f;
     char text[700] = "";
-    struct proof proof;
+    struct boot_test_result proof;
     struct copy c;
 
     while (d != NULL && (f = readdir(d)) != NULL) {
-        if (!copy_of(&c, p, site, f->d_name) || !is_whole(c.replica)) {
+        if (!init_test_copy(&c, p, site, f->d_name) || !is_testable_replica(c.replica)) {
             continue;
         }
-        proof_read(&proof, c.replica);
+        boot_test_result_read(&proof, c.replica);
         replicas++;
         proven_ms = proof.proven_ms < proven_ms ? proof.proven_ms : proven_ms;
         if (proof.error[0] != '\0') {
@@ -431,17 +432,17 @@ static void report(const struct boot_tester *p, const struct work_site *site)
 
 int boot_test_next(const struct boot_tester *p, const struct work_site *site, struct err *e)
 {
-    struct proof proof;
+    struct boot_test_result proof;
     struct copy c;
-    int rc = end_leftovers(p, site, e);
+    int rc = delete_leftover_copies(p, site, e);
 
-    if (rc != RC_OK || !find_due(p, site, &c)) {
+    if (rc != RC_OK || !find_due_replica(p, site, &c)) {
         return rc;
     }
-    proof_read(&proof, c.replica);
-    try(&c, &proof);
-    rc = end_copy(&c, e);
-    proof_write(&proof, c.replica);
-    report(p, site);
+    boot_test_result_read(&proof, c.replica);
+    run_boot_test(&c, &proof);
+    rc = delete_test_copy(&c, e);
+    boot_test_result_write(&proof, c.replica);
+    report_test_results(p, site);
     return rc == RC_OK ? 1 : rc;
 }

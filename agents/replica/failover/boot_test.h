@@ -11,14 +11,14 @@
 
 #include "replica/protocol/work.h"
 
-#define PROVE_EVERY_MS 86400000
-#define PROVE_AGAIN_MS 3600000 /* retry interval after a failed or postponed test */
-#define PROVE_LOOKS    300     /* number of checks before the boot counts as failed */
-#define PROVE_LOOK_S   2       /* seconds between two checks */
+#define BOOT_TEST_EVERY_MS 86400000
+#define BOOT_TEST_RETRY_MS 3600000 /* retry interval after a failed or postponed test */
+#define BOOT_TEST_POLLS    300     /* number of checks before the boot counts as failed */
+#define BOOT_TEST_POLL_S   2       /* seconds between two checks */
 
 struct boot_tester {
     const struct daemon *daemon;
-    void (*rest)(void); /* sleeps for PROVE_LOOK_S seconds */
+    void (*rest)(void); /* sleeps for BOOT_TEST_POLL_S seconds */
 };
 
 /*

@@ -14,7 +14,7 @@
 
 #define OPEN_MS 10000
 
-static size_t count(const struct domain *d)
+static size_t count_devices(const struct domain *d)
 {
     size_t n = d->n_devices;
 
@@ -39,7 +39,7 @@ static bool changes_machine(const xmlNode *argument)
     return changes;
 }
 
-static bool has_arguments(const struct domain *d)
+static bool has_custom_qemu_args(const struct domain *d)
 {
     const xmlNode *root = xmlDocGetRootElement(d->tree);
     bool has = false;
@@ -56,11 +56,11 @@ static bool has_arguments(const struct domain *d)
 
 /* Adds an error if a device or custom argument is not replicated, because QEMU could then not load the
  * saved memory. */
-static void name_lost(const struct domain *was, const struct domain *is, struct errs *all)
+static void check_lost_devices(const struct domain *was, const struct domain *is, struct errs *all)
 {
-    const char *lost = has_arguments(was) ? "custom QEMU arguments" : "";
+    const char *lost = has_custom_qemu_args(was) ? "custom QEMU arguments" : "";
 
-    if (count(was) != count(is)) {
+    if (count_devices(was) != count_devices(is)) {
         lost = "a disk or device that is not replicated";
     }
     if (lost[0] != '\0') {
@@ -70,7 +70,7 @@ static void name_lost(const struct domain *was, const struct domain *is, struct 
     }
 }
 
-static int ask_host(const char *raw, const char *xml, uint64_t *memory_mib, struct errs *all)
+static int check_against_host(const char *raw, const char *xml, uint64_t *memory_mib, struct errs *all)
 {
     CLEANUP(domain_fini) struct domain was = {.tree = NULL};
     CLEANUP(domain_fini) struct domain is = {.tree = NULL};
@@ -81,7 +81,7 @@ static int ask_host(const char *raw, const char *xml, uint64_t *memory_mib, stru
     rc = rc == RC_OK ? domain_load(xml, strlen(xml), "the VM's definition", &is, e) : rc;
     if (rc == RC_OK) {
         *memory_mib = domain_size(&is).current_mib;
-        name_lost(&was, &is, all);
+        check_lost_devices(&was, &is, all);
         rc = remote_open(&here, "qemu:///system", OPEN_MS, errs_next(all));
         (void)errs_keep(all, rc);
         if (rc == RC_OK) {
@@ -93,7 +93,7 @@ static int ask_host(const char *raw, const char *xml, uint64_t *memory_mib, stru
     return rc;
 }
 
-static int join(const struct errs *all, struct err *e)
+static int join_errors(const struct errs *all, struct err *e)
 {
     char text[900] = "";
 
@@ -120,11 +120,11 @@ int compatibility_check(struct store *s, struct json_object *networks, uint64_t 
     int rc = image != NULL ? store_images(s, 0, image, &images, &raw, e)
                            : err_set(e, RC_NO_MEMORY, "out of memory");
 
-    rc = rc == RC_OK ? store_definition(raw, image, images, &judged, e) : rc;
+    rc = rc == RC_OK ? store_sanitize_definition(raw, image, images, &judged, e) : rc;
     if (rc == RC_OK && raw != NULL) {
         xml = adapt_definition(judged, networks, false, "", e);
-        rc = xml != NULL ? ask_host(raw, xml, memory_mib, &all) : e->rc;
-        rc = all.n > 0 ? join(&all, e) : rc;
+        rc = xml != NULL ? check_against_host(raw, xml, memory_mib, &all) : e->rc;
+        rc = all.n > 0 ? join_errors(&all, e) : rc;
     }
     free(image);
     return rc;

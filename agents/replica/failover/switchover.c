@@ -30,14 +30,14 @@
 
 /* The most recently handled failover requests. The replica site lists each request again while it is
  * pending. */
-struct answered {
-    uint64_t wish[WISHES_MAX];
+struct handled_requests {
+    uint64_t wish[FAILOVER_REQUESTS_MAX];
     unsigned next;
 };
 
-static bool is_answered(const struct answered *a, uint64_t wish)
+static bool is_request_handled(const struct handled_requests *a, uint64_t wish)
 {
-    for (unsigned i = 0; i < WISHES_MAX; i++) {
+    for (unsigned i = 0; i < FAILOVER_REQUESTS_MAX; i++) {
         if (a->wish[i] == wish) {
             return true;
         }
@@ -46,12 +46,13 @@ static bool is_answered(const struct answered *a, uint64_t wish)
 }
 
 /* Reports to the operator at the replica site why the failover request was refused. */
-static int refuse(struct sender *to, const struct wish *w, const struct err *why, struct err *e)
+static int send_refusal(struct sender *to, const struct failover_request *w, const struct err *why,
+                        struct err *e)
 {
     const struct work_vm *none = to->vm;
     struct work_vm vm = *none;
-    char text[WISH_SAID];
-    enum given said;
+    char text[FAILOVER_STATUS_SIZE];
+    enum failover_outcome said;
     int rc;
 
     (void)snprintf(vm.uuid, sizeof vm.uuid, "%.39s", w->uuid);
@@ -59,20 +60,22 @@ static int refuse(struct sender *to, const struct wish *w, const struct err *why
     (void)snprintf(text, sizeof text, "%.250s%s%.130s", why->msg, why->hint[0] != '\0' ? "; " : "",
                    why->hint);
     to->vm = &vm;
-    rc = send_gift(to, &(struct gift){.wish = w->number, .refused = true, .text = text}, &said, e);
+    rc = send_failover_report(to, &(struct failover_report){.wish = w->number, .refused = true, .text = text},
+                              &said, e);
     to->vm = none;
     return rc;
 }
 
 /* False for a temporary error, such as lost quorum. The request then stays unanswered, so that this or
  * another node can handle it later. */
-static bool is_definite(int rc)
+static bool is_final_result(int rc)
 {
     return rc != RC_NO_QUORUM && rc != RC_UNREACHABLE && rc != RC_TIMED_OUT && rc != RC_BUSY;
 }
 
-static int hand_over(struct sender *to, const struct daemon *daemon, struct answered *known,
-                     const struct wish *w, struct err *e)
+static int handle_failover_request(struct sender *to, const struct daemon *daemon,
+                                   struct handled_requests *known, const struct failover_request *w,
+                                   struct err *e)
 {
     struct json_object *args = json_object_new_object();
     struct err why = ERR_INIT;
@@ -81,30 +84,30 @@ static int hand_over(struct sender *to, const struct daemon *daemon, struct answ
     put_text(args, "uuid", w->uuid);
     put_text(args, "site", to->site->name);
     message_put_number(args, "wish", w->number);
-    put_bool(args, "memory", w->memory != WISH_SHUTDOWN);
-    if (w->memory == WISH_PRECOPY) {
+    put_bool(args, "memory", w->memory != FAILOVER_SHUTDOWN);
+    if (w->memory == FAILOVER_PRECOPY) {
         put_bool(args, "precopy", true);
     }
     rc = daemon_command(daemon, "replica give", args, &why);
-    if (!is_definite(rc)) {
+    if (!is_final_result(rc)) {
         return RC_OK;
     }
-    known->wish[known->next++ % WISHES_MAX] = w->number;
-    return rc == RC_OK ? RC_OK : refuse(to, w, &why, e);
+    known->wish[known->next++ % FAILOVER_REQUESTS_MAX] = w->number;
+    return rc == RC_OK ? RC_OK : send_refusal(to, w, &why, e);
 }
 
 int switchover_listen(struct sender *to, const struct daemon *daemon, struct err *e)
 {
-    struct answered known = {.next = 0};
+    struct handled_requests known = {.next = 0};
 
     for (;;) {
-        struct wish wish[WISHES_MAX];
+        struct failover_request wish[FAILOVER_REQUESTS_MAX];
         unsigned n = 0;
-        int rc = send_wishes(to, wish, &n, e);
+        int rc = send_failover_poll(to, wish, &n, e);
 
         for (unsigned i = 0; i < n && rc == RC_OK; i++) {
-            if (!is_answered(&known, wish[i].number)) {
-                rc = hand_over(to, daemon, &known, &wish[i], e);
+            if (!is_request_handled(&known, wish[i].number)) {
+                rc = handle_failover_request(to, daemon, &known, &wish[i], e);
             }
         }
         if (rc != RC_OK) {
@@ -113,35 +116,35 @@ int switchover_listen(struct sender *to, const struct daemon *daemon, struct err
     }
 }
 
-static void read_figures(const struct work_vm *vm, struct figures *f)
+static void read_vm_statistics(const struct work_vm *vm, struct replica_stats *f)
 {
     char folder[4200];
 
     (void)snprintf(folder, sizeof folder, "%.4096s/.clusterd/replica/%s", vm->folder, vm->uuid);
-    figures_read(f, folder, false);
+    replica_stats_read(f, folder, false);
 }
 
 /* Returns how long the VM has been paused, counted from its newest point, when it was already paused. */
-static int64_t stands_still_ms(const struct work_vm *vm)
+static int64_t paused_duration_ms(const struct work_vm *vm)
 {
-    struct figures f;
+    struct replica_stats f;
     int64_t ms;
 
-    read_figures(vm, &f);
+    read_vm_statistics(vm, &f);
     ms = realtime_ms() - f.point_ms;
     return f.point_ms > 0 && ms > 0 ? ms : 0;
 }
 
 /* True if the VM's stop or save has failed, so that it stays at this site (H1). */
-static bool stays(const struct work_vm *vm)
+static bool has_stop_failed(const struct work_vm *vm)
 {
     return (vm->running || vm->suspended) && !vm->busy;
 }
 
 /* Returns a progress message for the operator at the replica site. */
-static const char *what_is_done(const struct work_vm *vm, bool whole)
+static const char *progress_message(const struct work_vm *vm, bool whole)
 {
-    if (stays(vm)) {
+    if (has_stop_failed(vm)) {
         return vm->error[0] != '\0'
                    ? vm->error
                    : "the VM is still running at the primary site, because its stop failed or was cancelled";
@@ -158,32 +161,32 @@ static const char *what_is_done(const struct work_vm *vm, bool whole)
     return "all of the VM's changes have arrived at the replica site";
 }
 
-int switchover_report(struct sender *to, bool whole, enum given *said, struct err *e)
+int switchover_report(struct sender *to, bool whole, enum failover_outcome *said, struct err *e)
 {
     const struct work_vm *vm = to->vm;
-    const struct gift g = {
-        .still_ms = vm->memory[0] != '\0' ? stands_still_ms(vm) : 0,
+    const struct failover_report g = {
+        .still_ms = vm->memory[0] != '\0' ? paused_duration_ms(vm) : 0,
         .wish = vm->wish,
         .whole = whole && vm->off,
-        .refused = stays(vm),
+        .refused = has_stop_failed(vm),
         .ran = vm->ran,
         .memory = vm->memory[0] != '\0',
         .text = to->precopy ? "the VM keeps running at the primary site while its memory is sent"
-                            : what_is_done(vm, whole),
+                            : progress_message(vm, whole),
     };
 
-    int rc = send_gift(to, &g, said, e);
+    int rc = send_failover_report(to, &g, said, e);
 
     return rc == RC_BUSY ? RC_OK : rc; /* busy: taking over, or storing the last changes */
 }
 
 /* Checks that a cycle completed while the VM was paused for this save. Otherwise the replica site lacks
  * some writes. */
-static int check_still(const struct work_vm *vm, struct err *e)
+static int check_paused_point_sent(const struct work_vm *vm, struct err *e)
 {
-    struct figures f;
+    struct replica_stats f;
 
-    read_figures(vm, &f);
+    read_vm_statistics(vm, &f);
     return (uint64_t)f.still == vm->memory_tag
                ? RC_OK
                : err_set(e, RC_REFUSED,
@@ -197,7 +200,7 @@ int switchover_send_memory(struct sender *to, struct err *e)
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4200], sum[33];
     CLEANUP(state_fini) struct state st = {0};
-    int rc = check_still(vm, e);
+    int rc = check_paused_point_sent(vm, e);
     AUTO_CLOSE int fd = -1;
 
     (void)snprintf(path, sizeof path, "%.4096s.meta", vm->memory);
@@ -244,24 +247,25 @@ static void await_save_end(const struct sender *to)
     const struct work_vm *vm = to->vm;
     struct err e = ERR_INIT;
 
-    while (vm != NULL && vm->leaving && monotonic_ms() < until && work_ask(to->daemon, &now, &e) == RC_OK) {
-        vm = schedule_vm(&now, to->vm->uuid);
+    while (vm != NULL && vm->leaving && monotonic_ms() < until && work_fetch(to->daemon, &now, &e) == RC_OK) {
+        vm = schedule_find_work_vm(&now, to->vm->uuid);
         ocf_sleep_ms(5L * PRECOPY_POLL_MS);
     }
 }
 
 /* True if the replica site has all disk writes of the paused VM (H1). QEMU may then close its disks at any
  * moment. */
-static bool is_flushed(const struct sender *to, const struct precopy_progress *p)
+static bool has_sent_all_writes(const struct sender *to, const struct precopy_progress *p)
 {
-    struct figures f;
+    struct replica_stats f;
 
-    read_figures(to->vm, &f);
+    read_vm_statistics(to->vm, &f);
     return (uint64_t)f.still == p->tag;
 }
 
 /* Sends the save file as the agent writes it, until the disks need a cycle or the agent has finished. */
-static int send_growing(struct sender *to, struct precopy_progress *p, int fd, bool flushed, struct err *e)
+static int send_growing_save_file(struct sender *to, struct precopy_progress *p, int fd, bool flushed,
+                                  struct err *e)
 {
     int64_t until = monotonic_ms() + PRECOPY_TURN_MS;
     int rc = RC_OK;
@@ -278,17 +282,18 @@ static int send_growing(struct sender *to, struct precopy_progress *p, int fd, b
     return rc;
 }
 
-static int run_precopy(struct sender *to, struct precopy_progress *p, struct cycle_news *news, struct err *e)
+static int run_precopy(struct sender *to, struct precopy_progress *p, struct cycle_status *news,
+                       struct err *e)
 {
     AUTO_CLOSE int fd = p->written > 0 ? open(p->file, O_RDONLY | O_CLOEXEC) : -1;
-    bool flushed = is_flushed(to, p);
-    enum given said = GIVEN_OPEN;
+    bool flushed = has_sent_all_writes(to, p);
+    enum failover_outcome said = OUTCOME_OPEN;
     int rc = fd >= 0 && !p->paused ? switchover_report(to, false, &said, e) : RC_OK;
 
-    if (rc == RC_OK && said != GIVEN_OPEN) {
+    if (rc == RC_OK && said != OUTCOME_OPEN) {
         p->cancelled = true;
     } else if (rc == RC_OK) {
-        rc = fd >= 0 ? send_growing(to, p, fd, flushed, e) : RC_OK;
+        rc = fd >= 0 ? send_growing_save_file(to, p, fd, flushed, e) : RC_OK;
         rc = rc == RC_OK && !flushed && !p->ended ? cycle_run(to, news, e) : rc;
     }
     if (p->cancelled || p->ended) {
@@ -297,7 +302,7 @@ static int run_precopy(struct sender *to, struct precopy_progress *p, struct cyc
     return rc;
 }
 
-int switchover_precopy(struct sender *to, struct cycle_news *news, struct err *e)
+int switchover_precopy(struct sender *to, struct cycle_status *news, struct err *e)
 {
     struct precopy_progress *p = precopy_attach(to->vm->uuid);
     int rc;
@@ -333,8 +338,8 @@ static int request_move(struct json_object *request, struct err *e)
         (void)snprintf(vm.uuid, sizeof vm.uuid, "%s", message_text(request, "uuid"));
         (void)snprintf(vm.site, sizeof vm.site, "%s", message_text(request, "site"));
         send_begin(&to, &work, &vm, PKI_DIR);
-        rc = send_come(&to, message_text(request, "networks"), message_flag(request, "dry"),
-                       message_flag(request, "live"), show_output, e);
+        rc = send_migration_request(&to, message_text(request, "networks"), message_flag(request, "dry"),
+                                    message_flag(request, "live"), show_output, e);
         send_end(&to);
     }
     return rc;
@@ -515,7 +520,7 @@ int switchover_serve_move(struct wire *wire, const struct work_site *site, const
 #define COPIED "old-disks-copied"
 
 /* Returns RC_OK if the VM is stopped here and `site` has taken it over. */
-static int check_theirs(struct json_object *vm, const char *uuid, const char *site, struct err *e)
+static int check_taken_over(struct json_object *vm, const char *uuid, const char *site, struct err *e)
 {
     struct json_object *replica = get_json(vm, "replica");
     const char *state = message_text(replica, "state");
@@ -532,15 +537,15 @@ static int check_theirs(struct json_object *vm, const char *uuid, const char *si
 }
 
 /* True after a planned failover, in which the other site received all writes made here (H1). */
-static bool is_planned(struct json_object *vm)
+static bool was_planned_failover(struct json_object *vm)
 {
     return message_flag(get_json(vm, "replica"), "planned");
 }
 
 /* Turns the images back into a replica. First removes the VM from this cluster, so that nothing can start
  * it from images that are being written. */
-static int receive_again(const struct daemon *d, struct store *s, const char *name, struct json_object *vm,
-                         struct err *e)
+static int revert_to_replica(const struct daemon *d, struct store *s, const char *name,
+                             struct json_object *vm, struct err *e)
 {
     struct json_object *args;
     int rc = notes_save_settings(s->folder, get_json(vm, "settings"), e); /* for the next failover */
@@ -555,28 +560,28 @@ static int receive_again(const struct daemon *d, struct store *s, const char *na
 }
 
 /* Copies an old disk into the replica. Errors are ignored, because the disk is then sent in full. */
-static void copy_disk(struct store *s, const struct domain_disk *disk)
+static void seed_from_old_disk(struct store *s, const struct domain_disk *disk)
 {
     const char *format = disk->format[0] != '\0' ? disk->format : "raw";
     char url[NET_DISK_SIZE + 8];
     struct err e = ERR_INIT;
 
     if (disk->dev[0] == '/') { /* a stopped VM's logical volumes are inactive (D6) */
-        bool activated = access(disk->dev, F_OK) < 0 && lvm_volume_is(disk->dev) &&
+        bool activated = access(disk->dev, F_OK) < 0 && lvm_is_volume_path(disk->dev) &&
                          lvm_volume_activate(disk->dev, true, &e) == RC_OK;
 
-        (void)store_seed_own(s, disk->target, disk->dev, format, &e);
+        (void)store_seed_trusted(s, disk->target, disk->dev, format, &e);
         if (activated) {
             (void)lvm_volume_activate(disk->dev, false, &e);
         }
     } else if (disk->source[0] == '/') {
         (void)store_seed(s, disk->target, disk->source, &e);
     } else if (net_disk_url(disk->source, url)) {
-        (void)store_seed_own(s, disk->target, url, format, &e);
+        (void)store_seed_trusted(s, disk->target, url, format, &e);
     }
 }
 
-static void copy_disks(struct store *s, const char *xml)
+static void seed_from_old_disks(struct store *s, const char *xml)
 {
     CLEANUP(domain_fini) struct domain dom = {.tree = NULL};
     int rc = domain_load(xml, strlen(xml), "the VM's definition", &dom, NULL);
@@ -586,7 +591,7 @@ static void copy_disks(struct store *s, const char *xml)
 
         if (disk->below == 0 && disk->writable && strcmp(disk->device, "disk") == 0 &&
             !store_has_disk(s, disk->target)) {
-            copy_disk(s, disk);
+            seed_from_old_disk(s, disk);
         }
     }
 }
@@ -595,7 +600,7 @@ static void copy_disks(struct store *s, const char *xml)
  * Starts copying the old disks. That can take hours, so it runs in a child process, which holds the
  * replica's lock; the other site retries meanwhile. A marker file records completion.
  */
-static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
+static int start_seeding(struct store *s, struct json_object *vm, struct err *e)
 {
     char done[4200];
     pid_t pid;
@@ -606,7 +611,7 @@ static int begin_copy(struct store *s, struct json_object *vm, struct err *e)
     }
     pid = fork();
     if (pid == 0) {
-        copy_disks(s, message_text(vm, "xml"));
+        seed_from_old_disks(s, message_text(vm, "xml"));
         (void)files_replace(done, "", 0, 0600, NULL);
         _exit(0);
     }
@@ -624,13 +629,13 @@ int switchover_prepare_failback(const struct daemon *d, const struct work_site *
     struct err ignored = ERR_INIT;
     AUTO_JSON struct json_object *vm = daemon_show_vm(d, q->name, &ignored);
     CLEANUP(store_close) struct store s = STORE_INIT;
-    int rc = vm != NULL ? check_theirs(vm, q->vm, site->name, e) : RC_NOT_FOUND;
+    int rc = vm != NULL ? check_taken_over(vm, q->vm, site->name, e) : RC_NOT_FOUND;
 
     rc = rc == RC_OK ? store_open(&s, folder, true, e) : rc;
     if (rc == RC_OK) {
         s.limit = site->share;
-        rc = s.state == STORE_RECEIVING ? begin_copy(&s, vm, e)
-             : is_planned(vm)           ? receive_again(d, &s, q->name, vm, e)
+        rc = s.state == STORE_RECEIVING ? start_seeding(&s, vm, e)
+             : was_planned_failover(vm) ? revert_to_replica(d, &s, q->name, vm, e)
                                         : RC_NOT_FOUND; /* the images may hold writes that exist only here */
     }
     return rc;

@@ -25,12 +25,12 @@ int switchover_listen(struct sender *to, const struct daemon *daemon, struct err
  * Reports the progress of the failover of to->vm to the replica site. `whole` means that the VM is stopped
  * and all its writes have been sent. *said receives the state of the request at the replica site.
  */
-int switchover_report(struct sender *to, bool whole, enum given *said, struct err *e);
+int switchover_report(struct sender *to, bool whole, enum failover_outcome *said, struct err *e);
 
 /* Sends the VM's saved memory to the replica site, which must already have all of the VM's disk writes. */
 int switchover_send_memory(struct sender *to, struct err *e);
 /* Replaces cycle_run() for a VM that is being saved. In a live migration, first sends part of the memory. */
-int switchover_precopy(struct sender *to, struct cycle_news *news, struct err *e);
+int switchover_precopy(struct sender *to, struct cycle_status *news, struct err *e);
 /* Deletes the VM's saved memory, which is obsolete after the replica site has taken the VM over. */
 void switchover_drop_memory(const struct work_vm *vm);
 

@@ -18,23 +18,23 @@
 #define FOLDER      "/.wishes"
 #define FOLDER_MODE 0700
 #define FILE_MODE   0600
-#define SEEK_MS     (2 * WISH_BEAT_MS)
+#define SEEK_MS     (2 * FAILOVER_REFRESH_MS)
 #define UUID_LENGTH 36
 #define TEXT        64 /* size of the contents, "NUMBER MEMORY TIMESTAMP" */
 
-static void folder_of(const char *site, char out[4096])
+static void requests_dir(const char *site, char out[4096])
 {
     (void)snprintf(out, 4096, "%.3900s" FOLDER, site);
 }
 
-static void path_of(const char *site, const char *uuid, const char *end, char out[4096])
+static void request_file_path(const char *site, const char *uuid, const char *end, char out[4096])
 {
     (void)snprintf(out, 4096, "%.3900s" FOLDER "/%.40s%s", site, uuid, end);
 }
 
 /* ---- used by the failover command ---- */
 
-int failover_request_refresh(const char *site, const struct wish *w, struct err *e)
+int failover_request_refresh(const char *site, const struct failover_request *w, struct err *e)
 {
     char path[4096], text[TEXT];
     struct timespec now;
@@ -43,9 +43,9 @@ int failover_request_refresh(const char *site, const struct wish *w, struct err 
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
     n = snprintf(text, sizeof text, "%" PRIu64 " %d %lld.%09ld", w->number, (int)w->memory,
                  (long long)now.tv_sec, now.tv_nsec);
-    folder_of(site, path);
+    requests_dir(site, path);
     rc = files_mkdirs(path, FOLDER_MODE, e);
-    path_of(site, w->uuid, "", path);
+    request_file_path(site, w->uuid, "", path);
     return rc == RC_OK ? files_replace(path, text, (size_t)n, FILE_MODE, e) : rc;
 }
 
@@ -53,41 +53,41 @@ void failover_request_remove(const char *site, const char *uuid)
 {
     char path[4096];
 
-    path_of(site, uuid, "", path);
+    request_file_path(site, uuid, "", path);
     (void)unlink(path);
-    path_of(site, uuid, ".said", path);
+    request_file_path(site, uuid, ".said", path);
     (void)unlink(path);
 }
 
 /* ---- used by the node that is connected to the primary site ---- */
 
 /* Reads the request's file. The result is "" if the file does not exist. */
-static void look(const char *site, const char *uuid, char text[TEXT])
+static void read_request_file(const char *site, const char *uuid, char text[TEXT])
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4096];
 
-    path_of(site, uuid, "", path);
+    request_file_path(site, uuid, "", path);
     text[0] = '\0';
     if (files_read(path, TEXT - 1, &b, NULL) == RC_OK) {
         (void)snprintf(text, TEXT, "%s", (const char *)b.data);
     }
 }
 
-unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX])
+unsigned failover_request_list(const char *site, struct failover_request out[FAILOVER_REQUESTS_MAX])
 {
-    char folder[4096], was[WISHES_MAX][TEXT], now[TEXT];
+    char folder[4096], was[FAILOVER_REQUESTS_MAX][TEXT], now[TEXT];
     unsigned n = 0, living = 0;
     int memory = 0;
     const struct dirent *f;
     DIR *d;
 
-    folder_of(site, folder);
+    requests_dir(site, folder);
     d = opendir(folder);
-    while (d != NULL && n < WISHES_MAX && (f = readdir(d)) != NULL) {
+    while (d != NULL && n < FAILOVER_REQUESTS_MAX && (f = readdir(d)) != NULL) {
         if (strlen(f->d_name) == UUID_LENGTH) {
             (void)snprintf(out[n].uuid, sizeof out[n].uuid, "%.39s", f->d_name);
-            look(site, out[n].uuid, was[n]);
+            read_request_file(site, out[n].uuid, was[n]);
             n++;
         }
     }
@@ -96,11 +96,11 @@ unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX])
     }
     ocf_sleep_ms(SEEK_MS);
     for (unsigned i = 0; i < n; i++) {
-        look(site, out[i].uuid, now);
+        read_request_file(site, out[i].uuid, now);
         if (now[0] != '\0' && strcmp(now, was[i]) != 0 &&
             sscanf(now, "%" SCNu64 " %d", &out[i].number, &memory) ==
                 2) { /* an unchanged file means a dead command */
-            out[i].memory = wish_memory_of(memory);
+            out[i].memory = failover_method_from_int(memory);
             out[living++] = out[i];
         }
     }
@@ -111,10 +111,10 @@ bool failover_request_is_active(const char *site, const char *uuid, long ms)
 {
     char was[TEXT], now[TEXT];
 
-    look(site, uuid, was);
-    for (long waited = 0; waited < ms; waited += WISH_BEAT_MS / 2) {
-        ocf_sleep_ms(WISH_BEAT_MS / 2);
-        look(site, uuid, now);
+    read_request_file(site, uuid, was);
+    for (long waited = 0; waited < ms; waited += FAILOVER_REFRESH_MS / 2) {
+        ocf_sleep_ms(FAILOVER_REFRESH_MS / 2);
+        read_request_file(site, uuid, now);
         if (now[0] != '\0' && strcmp(now, was) != 0) {
             return true;
         }
@@ -128,7 +128,7 @@ void failover_request_set_status(const char *site, const char *uuid, const char 
 {
     char path[4096];
 
-    path_of(site, uuid, ".said", path);
+    request_file_path(site, uuid, ".said", path);
     if (text == NULL) {
         (void)utimensat(AT_FDCWD, path, NULL, AT_SYMLINK_NOFOLLOW);
     } else {
@@ -136,17 +136,17 @@ void failover_request_set_status(const char *site, const char *uuid, const char 
     }
 }
 
-int64_t failover_request_status(const char *site, const char *uuid, char text[WISH_SAID])
+int64_t failover_request_status(const char *site, const char *uuid, char text[FAILOVER_STATUS_SIZE])
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     int64_t when = 0;
     char path[4096];
     struct stat st;
 
-    path_of(site, uuid, ".said", path);
+    request_file_path(site, uuid, ".said", path);
     text[0] = '\0';
-    if (stat(path, &st) == 0 && files_read(path, WISH_SAID - 1, &b, NULL) == RC_OK) {
-        (void)snprintf(text, WISH_SAID, "%s", (const char *)b.data);
+    if (stat(path, &st) == 0 && files_read(path, FAILOVER_STATUS_SIZE - 1, &b, NULL) == RC_OK) {
+        (void)snprintf(text, FAILOVER_STATUS_SIZE, "%s", (const char *)b.data);
         when = (int64_t)st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1000000;
     }
     return when;

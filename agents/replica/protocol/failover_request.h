@@ -4,7 +4,7 @@
  *
  * Both use the directory VOLUME/replicas/SITE/.wishes. The command keeps rewriting the file UUID while it
  * waits, and UUID.said holds the primary site's progress reports. Neither file is authoritative: the
- * request itself is recorded in replica.json (store_wish()).
+ * request itself is recorded in replica.json (store_request_failover()).
  */
 #ifndef CLUSTERD_REPLICA_FAILOVER_REQUEST_H
 #define CLUSTERD_REPLICA_FAILOVER_REQUEST_H
@@ -15,34 +15,34 @@
 
 #include "common/err.h"
 
-#define WISHES_MAX   64 /* maximum requests reported to a site at a time */
-#define WISH_SAID    400
-#define WISH_BEAT_MS 500 /* the command rewrites its file at least this often */
+#define FAILOVER_REQUESTS_MAX 64 /* maximum requests reported to a site at a time */
+#define FAILOVER_STATUS_SIZE  400
+#define FAILOVER_REFRESH_MS   500 /* the command rewrites its file at least this often */
 
-/* How a running VM is moved. Older versions read WISH_PRECOPY as WISH_MEMORY. */
-enum wish_memory {
-    WISH_SHUTDOWN,
-    WISH_MEMORY,  /* paused, then sent with its memory */
-    WISH_PRECOPY, /* the memory is sent while the VM runs */
+/* How a running VM is moved. Older versions read FAILOVER_PRECOPY as FAILOVER_MEMORY. */
+enum failover_method {
+    FAILOVER_SHUTDOWN,
+    FAILOVER_MEMORY,  /* paused, then sent with its memory */
+    FAILOVER_PRECOPY, /* the memory is sent while the VM runs */
 };
 
-static inline enum wish_memory wish_memory_of(int number)
+static inline enum failover_method failover_method_from_int(int number)
 {
-    return number == WISH_PRECOPY ? WISH_PRECOPY : number != 0 ? WISH_MEMORY : WISH_SHUTDOWN;
+    return number == FAILOVER_PRECOPY ? FAILOVER_PRECOPY : number != 0 ? FAILOVER_MEMORY : FAILOVER_SHUTDOWN;
 }
 
-struct wish {
+struct failover_request {
     char uuid[40];
     uint64_t number;
-    enum wish_memory memory;
+    enum failover_method memory;
 };
 
 /* Rewrites the request's file, to show that the command is still waiting. `site` is the directory
  * …/replicas/SITE. */
-int failover_request_refresh(const char *site, const struct wish *w, struct err *e);
+int failover_request_refresh(const char *site, const struct failover_request *w, struct err *e);
 void failover_request_remove(const char *site, const char *uuid);
 /* Lists the requests whose command is still waiting. Watches the files for about a second. */
-unsigned failover_request_list(const char *site, struct wish out[WISHES_MAX]);
+unsigned failover_request_list(const char *site, struct failover_request out[FAILOVER_REQUESTS_MAX]);
 /* True if the VM's failover command is still waiting. Watches its file for up to `ms`. */
 bool failover_request_is_active(const char *site, const char *uuid, long ms);
 
@@ -50,6 +50,6 @@ bool failover_request_is_active(const char *site, const char *uuid, long ms);
  * connected. */
 void failover_request_set_status(const char *site, const char *uuid, const char *text);
 /* Gets the primary site's last progress report and returns its time, or 0 if there is none yet. */
-int64_t failover_request_status(const char *site, const char *uuid, char text[WISH_SAID]);
+int64_t failover_request_status(const char *site, const char *uuid, char text[FAILOVER_STATUS_SIZE]);
 
 #endif

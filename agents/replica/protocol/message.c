@@ -146,7 +146,7 @@ static bool is_uuid(const char *text)
     return true;
 }
 
-static bool is_disk(const char *text)
+static bool is_valid_disk_name(const char *text)
 {
     size_t len = strlen(text);
 
@@ -154,7 +154,7 @@ static bool is_disk(const char *text)
            strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789") == len;
 }
 
-static uint32_t small_number(struct json_object *m, const char *key)
+static uint32_t message_uint32(struct json_object *m, const char *key)
 {
     uint64_t n = message_number(m, key);
 
@@ -162,10 +162,10 @@ static uint32_t small_number(struct json_object *m, const char *key)
 }
 
 /* Truncation may split a UTF-8 character in r->text. That is harmless, because the text is only displayed. */
-static void read_switch(struct json_object *m, struct request *r)
+static void read_failover_fields(struct json_object *m, struct request *r)
 {
     (void)snprintf(r->priority, sizeof r->priority, "%s", message_text(m, "priority"));
-    r->every_ms = small_number(m, "every_ms");
+    r->every_ms = message_uint32(m, "every_ms");
     r->limit = message_number(m, "limit");
     r->wish = message_number(m, "wish");
     r->whole = message_flag(m, "whole");
@@ -197,7 +197,7 @@ int request_read(struct json_object *m, struct request *r, struct err *e)
         return err_set(e, RC_BAD_INPUT,
                        "protocol error: request '%s' from the other site has no valid VM name or UUID", type);
     }
-    if (kinds[k].disk && !is_disk(message_text(m, "disk"))) {
+    if (kinds[k].disk && !is_valid_disk_name(message_text(m, "disk"))) {
         return err_set(e, RC_BAD_INPUT,
                        "protocol error: request '%s' from the other site has no valid disk name", type);
     }
@@ -208,10 +208,10 @@ int request_read(struct json_object *m, struct request *r, struct err *e)
     r->base = message_number(m, "base");
     r->size = message_number(m, "size");
     r->first = message_number(m, "first");
-    r->part = small_number(m, "part");
-    r->points = small_number(m, "points");
-    r->count = small_number(m, "count");
-    read_switch(m, r);
+    r->part = message_uint32(m, "part");
+    r->points = message_uint32(m, "points");
+    r->count = message_uint32(m, "count");
+    read_failover_fields(m, r);
     r->pending = get_typed(m, "pending", json_type_int) != NULL ? (int64_t)message_number(m, "pending") : -1;
     if (guest_address_valid(message_text(m, "address"))) {
         (void)snprintf(r->address, sizeof r->address, "%s", message_text(m, "address"));

@@ -14,9 +14,9 @@
 #include "common/rc.h"
 #include "replica/protocol/message.h"
 
-#define FILE_MAX 65536
-#define PROOF    "proof.json"
-#define WORD     "source.json"
+#define FILE_MAX           65536
+#define PROOF              "proof.json"
+#define SOURCE_REPORT_FILE "source.json"
 
 /* Replaces a file atomically, without fsync. Takes ownership of `o`. */
 static void notes_replace(const char *folder, const char *name, struct json_object *o)
@@ -57,7 +57,7 @@ int notes_save_settings(const char *folder, struct json_object *settings, struct
 
 /* ---- boot test results ---- */
 
-struct json_object *proof_json(const struct proof *p)
+struct json_object *boot_test_result_json(const struct boot_test_result *p)
 {
     struct json_object *o = json_object_new_object();
 
@@ -70,24 +70,24 @@ struct json_object *proof_json(const struct proof *p)
     return o;
 }
 
-void proof_read(struct proof *p, const char *folder)
+void boot_test_result_read(struct boot_test_result *p, const char *folder)
 {
     AUTO_JSON struct json_object *o = notes_read(folder, PROOF);
 
-    *p = (struct proof){.proven_ms = (int64_t)message_number(o, "proven_ms"),
-                        .tried_ms = (int64_t)message_number(o, "tried_ms"),
-                        .took_ms = (int64_t)message_number(o, "took_ms")};
+    *p = (struct boot_test_result){.proven_ms = (int64_t)message_number(o, "proven_ms"),
+                                   .tried_ms = (int64_t)message_number(o, "tried_ms"),
+                                   .took_ms = (int64_t)message_number(o, "took_ms")};
     (void)snprintf(p->by, sizeof p->by, "%s", message_text(o, "by"));
     (void)snprintf(p->error, sizeof p->error, "%s", message_text(o, "error"));
     (void)snprintf(p->waits, sizeof p->waits, "%s", message_text(o, "waits"));
 }
 
-void proof_write(const struct proof *p, const char *folder)
+void boot_test_result_write(const struct boot_test_result *p, const char *folder)
 {
-    notes_replace(folder, PROOF, proof_json(p));
+    notes_replace(folder, PROOF, boot_test_result_json(p));
 }
 
-void proof_forget(const char *folder)
+void boot_test_result_delete(const char *folder)
 {
     char path[4200];
 
@@ -97,7 +97,7 @@ void proof_forget(const char *folder)
 
 /* ---- the primary site's last report ---- */
 
-struct json_object *last_word_json(const struct last_word *w)
+struct json_object *source_report_json(const struct source_report *w)
 {
     struct json_object *o = json_object_new_object();
 
@@ -110,21 +110,21 @@ struct json_object *last_word_json(const struct last_word *w)
     return o;
 }
 
-void last_word_read(struct last_word *w, const char *folder)
+void source_report_read(struct source_report *w, const char *folder)
 {
-    AUTO_JSON struct json_object *o = notes_read(folder, WORD);
+    AUTO_JSON struct json_object *o = notes_read(folder, SOURCE_REPORT_FILE);
     bool counted =
         json_object_is_type(o, json_type_object) && json_object_object_get_ex(o, "pending_bytes", NULL);
 
-    *w = (struct last_word){.heard_ms = (int64_t)message_number(o, "heard_ms"),
-                            .since_ms = (int64_t)message_number(o, "since_ms"),
-                            .pending_bytes = counted ? (int64_t)message_number(o, "pending_bytes") : -1};
+    *w = (struct source_report){.heard_ms = (int64_t)message_number(o, "heard_ms"),
+                                .since_ms = (int64_t)message_number(o, "since_ms"),
+                                .pending_bytes = counted ? (int64_t)message_number(o, "pending_bytes") : -1};
     (void)snprintf(w->address, sizeof w->address, "%s", message_text(o, "address"));
 }
 
-void last_word_write(const struct last_word *w, const char *folder)
+void source_report_write(const struct source_report *w, const char *folder)
 {
-    notes_replace(folder, WORD, last_word_json(w));
+    notes_replace(folder, SOURCE_REPORT_FILE, source_report_json(w));
 }
 
 /* ---- statistics ---- */
@@ -139,7 +139,7 @@ static const struct {
 } members[] = {
 #define M(name)                                                                                              \
     {                                                                                                        \
-#name, offsetof(struct figures, name)                                                                \
+#name, offsetof(struct replica_stats, name)                                                          \
     }
     M(point_ms),   M(cycles_done), M(cycles_missed), M(last_bytes), M(last_ms),
     M(mean_bytes), M(mean_ms),     M(pending_bytes), M(tried_ms),   M(disk_bytes),
@@ -149,14 +149,14 @@ static const struct {
 
 #define MEMBERS (sizeof members / sizeof *members)
 
-static const char *name_of(bool backup)
+static const char *stats_file_name(bool backup)
 {
     return backup ? "backup.json" : STATE;
 }
 
-void figures_read(struct figures *f, const char *folder, bool backup)
+void replica_stats_read(struct replica_stats *f, const char *folder, bool backup)
 {
-    AUTO_JSON struct json_object *o = notes_read(folder, name_of(backup));
+    AUTO_JSON struct json_object *o = notes_read(folder, stats_file_name(backup));
 
     memset(f, 0, sizeof *f);
     for (size_t i = 0; i < MEMBERS; i++) {
@@ -164,35 +164,35 @@ void figures_read(struct figures *f, const char *folder, bool backup)
     }
 }
 
-void figures_write(const struct figures *f, const char *folder, bool backup)
+void replica_stats_write(const struct replica_stats *f, const char *folder, bool backup)
 {
     struct json_object *o = json_object_new_object();
 
     for (size_t i = 0; i < MEMBERS; i++) {
         put_int(o, members[i].name, *(const int64_t *)((const char *)f + members[i].at));
     }
-    notes_replace(folder, name_of(backup), o);
+    notes_replace(folder, stats_file_name(backup), o);
 }
 
-static int64_t mean(int64_t mean, int64_t next, int64_t n)
+static int64_t update_moving_average(int64_t mean, int64_t next, int64_t n)
 {
     return mean + (next - mean) / (n < MEAN_OF ? n : MEAN_OF);
 }
 
-void figures_done(struct figures *f, int64_t begin, int64_t now, uint64_t bytes)
+void replica_stats_add_success(struct replica_stats *f, int64_t begin, int64_t now, uint64_t bytes)
 {
     f->cycles_done++;
     f->last_bytes = (int64_t)bytes;
     f->last_ms = now - begin;
     f->line_rate = bytes >= LARGE && f->last_ms > 0 ? f->last_bytes * 1000 / f->last_ms : f->line_rate;
     f->copied_bytes = f->copy_bytes = 0;
-    f->mean_bytes = mean(f->mean_bytes, f->last_bytes, f->cycles_done);
-    f->mean_ms = mean(f->mean_ms, f->last_ms, f->cycles_done);
+    f->mean_bytes = update_moving_average(f->mean_bytes, f->last_bytes, f->cycles_done);
+    f->mean_ms = update_moving_average(f->mean_ms, f->last_ms, f->cycles_done);
     f->pending_bytes = 0;
     f->tried_ms = now;
 }
 
-void figures_failed(struct figures *f, int64_t now, uint32_t every_ms)
+void replica_stats_add_failure(struct replica_stats *f, int64_t now, uint32_t every_ms)
 {
     if (f->tried_ms == 0 || now - f->tried_ms > 10 * (int64_t)every_ms) {
         f->tried_ms = now; /* the VM was stopped or its replication paused */

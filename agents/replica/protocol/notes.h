@@ -19,7 +19,7 @@ struct json_object *notes_read(const char *folder, const char *name);
 /* Replaces NOTES_SETTINGS durably. */
 int notes_save_settings(const char *folder, struct json_object *settings, struct err *e);
 
-struct proof { /* the last boot test; times are ms since 1970, or 0 for never */
+struct boot_test_result { /* the last boot test; times are ms since 1970, or 0 for never */
     int64_t proven_ms, tried_ms;
     int64_t took_ms; /* time from the test's start until the guest had booted */
     char by[32];     /* how the boot was detected */
@@ -27,7 +27,7 @@ struct proof { /* the last boot test; times are ms since 1970, or 0 for never */
     char waits[512]; /* why the last test could not run; "" if it ran */
 };
 
-struct last_word {
+struct source_report {
     int64_t heard_ms;
     int64_t since_ms;                 /* time of the newest point when the report arrived */
     int64_t pending_bytes;            /* bytes written since that point; -1 if unknown */
@@ -35,17 +35,17 @@ struct last_word {
 };
 
 /* A missing or damaged file gives empty values. */
-void proof_read(struct proof *p, const char *folder);
-void last_word_read(struct last_word *w, const char *folder);
+void boot_test_result_read(struct boot_test_result *p, const char *folder);
+void source_report_read(struct source_report *w, const char *folder);
 /* Write errors are ignored, because these files are only informational. */
-void proof_write(const struct proof *p, const char *folder);
-void last_word_write(const struct last_word *w, const char *folder);
+void boot_test_result_write(const struct boot_test_result *p, const char *folder);
+void source_report_write(const struct source_report *w, const char *folder);
 /* Deletes the boot test result, after the VM has failed over to this site. */
-void proof_forget(const char *folder);
+void boot_test_result_delete(const char *folder);
 
 /* Convert to the JSON that `clusterctl replica` shows. The caller owns the result. */
-struct json_object *proof_json(const struct proof *p);
-struct json_object *last_word_json(const struct last_word *w);
+struct json_object *boot_test_result_json(const struct boot_test_result *p);
+struct json_object *source_report_json(const struct source_report *w);
 
 /* ---- statistics ---- */
 
@@ -54,7 +54,7 @@ struct json_object *last_word_json(const struct last_word *w);
  * (docs/dev/data-formats.md), which `clusterctl replica list` reads on any node.
  */
 
-struct figures {
+struct replica_stats {
     int64_t point_ms; /* time of the newest complete point at the replica site */
     int64_t cycles_done, cycles_missed;
     int64_t last_bytes, last_ms, mean_bytes, mean_ms; /* bytes sent and duration, per cycle */
@@ -67,12 +67,12 @@ struct figures {
 };
 
 /* Reads a replica's statistics or, with `backup`, those in `backup.json`. Missing or damaged values are 0. */
-void figures_read(struct figures *f, const char *folder, bool backup);
+void replica_stats_read(struct replica_stats *f, const char *folder, bool backup);
 /* Write errors are ignored, because only statistics are lost. */
-void figures_write(const struct figures *f, const char *folder, bool backup);
+void replica_stats_write(const struct replica_stats *f, const char *folder, bool backup);
 /* Records a successful cycle that ran from `begin` until `now`. */
-void figures_done(struct figures *f, int64_t begin, int64_t now, uint64_t bytes);
+void replica_stats_add_success(struct replica_stats *f, int64_t begin, int64_t now, uint64_t bytes);
 /* Records a failed cycle. A cycle counts as missed once per full interval, however often it was retried. */
-void figures_failed(struct figures *f, int64_t now, uint32_t every_ms);
+void replica_stats_add_failure(struct replica_stats *f, int64_t now, uint32_t every_ms);
 
 #endif

@@ -25,7 +25,7 @@
 /* ---- TCP connections ---- */
 
 /* Splits "HOST", "HOST:PORT", "[IPV6]:PORT" or a bare IPv6 address into host and port. */
-static bool split(const char *text, size_t len, char host[256], char port[8])
+static bool split_host_port(const char *text, size_t len, char host[256], char port[8])
 {
     const char *end = text + len, *colon = memchr(text, ':', len), *from = text, *to = end;
 
@@ -53,7 +53,7 @@ static bool split(const char *text, size_t len, char host[256], char port[8])
 }
 
 /* Returns a connected socket, or -1 with errno set. */
-static int reach(const struct addrinfo *to, long ms)
+static int connect_with_timeout(const struct addrinfo *to, long ms)
 {
     int fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), error = 0;
     struct pollfd p = {fd, POLLOUT, 0};
@@ -80,24 +80,24 @@ static int reach(const struct addrinfo *to, long ms)
 }
 
 /*
- * Resolves an address (see split()) and connects to it. Returns a socket owned by the caller, or -1 with
- * the reason in *why. Name resolution may take longer than `ms`.
+ * Resolves an address (see split_host_port()) and connects to it. Returns a socket owned by the caller, or -1
+ * with the reason in *why. Name resolution may take longer than `ms`.
  */
-static int dial(const char *address, long ms, const char **why)
+static int connect_to_address(const char *address, long ms, const char **why)
 {
     const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     struct addrinfo *list = NULL;
     char host[256], port[8];
     int rc, fd = -1;
 
-    if (!split(address, strlen(address), host, port)) {
+    if (!split_host_port(address, strlen(address), host, port)) {
         *why = "invalid address";
         return -1;
     }
     rc = getaddrinfo(host, port, &hints, &list);
     *why = rc != 0 ? gai_strerror(rc) : NULL;
     for (const struct addrinfo *to = list; rc == 0 && to != NULL && fd < 0; to = to->ai_next) {
-        fd = reach(to, ms);
+        fd = connect_with_timeout(to, ms);
         *why = strerror(errno);
     }
     if (rc == 0) {
@@ -109,7 +109,7 @@ static int dial(const char *address, long ms, const char **why)
 /* ---- this host's certificate ---- */
 
 /* Returns libvirt's part of a certificate or key file, owned by the caller. */
-static char *read_part(const char *pki, const char *name, struct err *e)
+static char *read_libvirt_pem(const char *pki, const char *name, struct err *e)
 {
     char path[4200];
     gnutls_datum_t all;
@@ -132,7 +132,7 @@ static char *read_part(const char *pki, const char *name, struct err *e)
 }
 
 /* Installs the chain without verifying it, so that the peer can report a mismatch. */
-static int use(gnutls_certificate_credentials_t cred, const char *chain, const char *secret)
+static int set_credentials(gnutls_certificate_credentials_t cred, const char *chain, const char *secret)
 {
     gnutls_datum_t c = {(unsigned char *)(uintptr_t)chain, (unsigned)strlen(chain)};
     gnutls_datum_t k = {(unsigned char *)(uintptr_t)secret, (unsigned)strlen(secret)};
@@ -159,7 +159,8 @@ static int use(gnutls_certificate_credentials_t cred, const char *chain, const c
 /* Returns the host's certificate followed by the CA's, owned by the caller. */
 static char *read_chain(const char *pki, struct err *e)
 {
-    char *host = read_part(pki, "host.pem", e), *ca = host != NULL ? read_part(pki, "ca.pem", e) : NULL;
+    char *host = read_libvirt_pem(pki, "host.pem", e),
+         *ca = host != NULL ? read_libvirt_pem(pki, "ca.pem", e) : NULL;
     char *chain = NULL;
 
     if (ca != NULL && asprintf(&chain, "%s%s", host, ca) < 0) {
@@ -179,13 +180,13 @@ static int identity_load(gnutls_certificate_credentials_t *out, const char *pki,
     int rc;
 
     *out = NULL;
-    host.key = host.cert != NULL ? read_part(pki, "host.key", e) : NULL;
+    host.key = host.cert != NULL ? read_libvirt_pem(pki, "host.key", e) : NULL;
     if (host.key == NULL) {
         pki_fini(&host);
         return RC_NOT_FOUND;
     }
     rc = gnutls_certificate_allocate_credentials(out);
-    rc = rc >= 0 ? use(*out, host.cert, host.key) : rc;
+    rc = rc >= 0 ? set_credentials(*out, host.cert, host.key) : rc;
     pki_fini(&host);
     if (rc < 0) {
         gnutls_certificate_free_credentials(*out);
@@ -198,7 +199,7 @@ static int identity_load(gnutls_certificate_credentials_t *out, const char *pki,
 
 /* ---- the peer's certificate ---- */
 
-static const char *fault(unsigned status)
+static const char *cert_status_text(unsigned status)
 {
     return status & GNUTLS_CERT_NOT_ACTIVATED ? "is not valid yet according to this host's clock"
            : status & GNUTLS_CERT_EXPIRED
@@ -206,7 +207,7 @@ static const char *fault(unsigned status)
                : "was not signed by the certificate authority (CA) that the same host presented";
 }
 
-static int judge(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct err *e)
+static int verify_peer_cert(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct err *e)
 {
     unsigned status = 0;
     int rc = gnutls_x509_crt_verify(host, &ca, 1, 0, &status);
@@ -215,7 +216,7 @@ static int judge(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct err *e)
         return RC_OK;
     }
     (void)err_set(e, RC_DENIED, "the certificate of the other site's host %s",
-                  rc != 0 ? "cannot be verified" : fault(status));
+                  rc != 0 ? "cannot be verified" : cert_status_text(status));
     err_hint(e, "check that the clocks of both hosts are correct; to renew an expired certificate, restart "
                 "clusterd on that host");
     return RC_DENIED;
@@ -226,7 +227,7 @@ static int judge(gnutls_x509_crt_t host, gnutls_x509_crt_t ca, struct err *e)
  * the peer presented no certificate, if it is not valid by this host's clock, or if that CA did not issue
  * it.
  */
-static int identity_judge(gnutls_session_t tls, char authority[PKI_FINGERPRINT], struct err *e)
+static int identity_verify_peer(gnutls_session_t tls, char authority[PKI_FINGERPRINT], struct err *e)
 {
     unsigned n = 0;
     const gnutls_datum_t *chain = gnutls_certificate_get_peers(tls, &n);
@@ -246,7 +247,7 @@ static int identity_judge(gnutls_session_t tls, char authority[PKI_FINGERPRINT],
                gnutls_x509_crt_export2(ca, GNUTLS_X509_FMT_PEM, &pem) != 0) {
         (void)err_set(e, RC_DENIED, "cannot read the certificate of the other site's host");
     } else {
-        rc = judge(host, ca, e);
+        rc = verify_peer_cert(host, ca, e);
     }
     if (rc == RC_OK && !pki_fingerprint((const char *)pem.data, authority)) {
         rc = err_set(e, RC_DENIED, "cannot read the CA certificate of the other site's host");
@@ -279,13 +280,13 @@ struct wire {
 
 /* ---- waiting for I/O ---- */
 
-static int dead(struct err *e, const char *why)
+static int fail_connection_lost(struct err *e, const char *why)
 {
     return err_set(e, RC_UNREACHABLE, "lost the connection to the other site: %s", why);
 }
 
 /* Waits until the socket is ready. Returns RC_TIMED_OUT at the deadline. */
-static int await(int fd, short events, int64_t until)
+static int wait_for_socket(int fd, short events, int64_t until)
 {
     struct pollfd p = {fd, events, 0};
     int64_t left = until - monotonic_ms();
@@ -295,7 +296,7 @@ static int await(int fd, short events, int64_t until)
 }
 
 /* Handles a GnuTLS call that did not complete. Returns RC_OK if the call should be retried. */
-static int retry(struct wire *w, ssize_t rc, int64_t until, struct err *e)
+static int wait_before_retry(struct wire *w, ssize_t rc, int64_t until, struct err *e)
 {
     int waited;
 
@@ -303,18 +304,19 @@ static int retry(struct wire *w, ssize_t rc, int64_t until, struct err *e)
         return RC_OK;
     }
     if (rc != GNUTLS_E_AGAIN) {
-        return dead(e, rc == 0 || rc == GNUTLS_E_PREMATURE_TERMINATION ? "closed by the remote host"
-                                                                       : gnutls_strerror((int)rc));
+        return fail_connection_lost(e, rc == 0 || rc == GNUTLS_E_PREMATURE_TERMINATION
+                                           ? "closed by the remote host"
+                                           : gnutls_strerror((int)rc));
     }
-    waited = await(w->fd, gnutls_record_get_direction(w->tls) == 1 ? POLLOUT : POLLIN, until);
+    waited = wait_for_socket(w->fd, gnutls_record_get_direction(w->tls) == 1 ? POLLOUT : POLLIN, until);
     return waited == RC_OK          ? RC_OK
            : waited == RC_TIMED_OUT ? err_set(e, RC_TIMED_OUT, "timed out waiting for the other site")
-                                    : dead(e, strerror(errno));
+                                    : fail_connection_lost(e, strerror(errno));
 }
 
 /* ---- connecting ---- */
 
-static void prepare_busy(struct wire *w)
+static void init_keepalive_state(struct wire *w)
 {
     pthread_condattr_t attr;
 
@@ -325,7 +327,7 @@ static void prepare_busy(struct wire *w)
     (void)pthread_condattr_destroy(&attr);
 }
 
-static int make(struct wire **out, const char *pki, int fd, unsigned end, struct err *e)
+static int create_wire(struct wire **out, const char *pki, int fd, unsigned end, struct err *e)
 {
     struct wire *w = calloc(1, sizeof *w);
     int rc;
@@ -338,7 +340,7 @@ static int make(struct wire **out, const char *pki, int fd, unsigned end, struct
     }
     w->fd = fd;
     w->answers = end == GNUTLS_SERVER;
-    prepare_busy(w);
+    init_keepalive_state(w);
     w->out = malloc(MESSAGE_HEAD + MESSAGE_MAX + MESSAGE_DATA_MAX);
     w->text = malloc(MESSAGE_MAX);
     if (w->out == NULL || w->text == NULL) {
@@ -359,19 +361,19 @@ static int make(struct wire **out, const char *pki, int fd, unsigned end, struct
     return RC_OK;
 }
 
-static int shake_hands(struct wire *w, int64_t until, struct err *e)
+static int tls_handshake(struct wire *w, int64_t until, struct err *e)
 {
     int rc = RC_OK, tls = gnutls_handshake(w->tls);
 
     while (tls != 0 && rc == RC_OK) {
-        rc = retry(w, tls, until, e);
+        rc = wait_before_retry(w, tls, until, e);
         tls = rc == RC_OK ? gnutls_handshake(w->tls) : tls;
     }
     return rc;
 }
 
 /* Enables TCP keepalive, so that the kernel detects a dead connection even while it is idle. */
-static void configure(int fd)
+static void configure_socket(int fd)
 {
     static const struct {
         int level, name, value;
@@ -389,14 +391,15 @@ static void configure(int fd)
 }
 
 /* Performs the client's handshake and verifies that the server is the paired site. */
-static int greet(struct wire **out, const char *pki, int fd, const char *peer, int64_t until, struct err *e)
+static int client_handshake(struct wire **out, const char *pki, int fd, const char *peer, int64_t until,
+                            struct err *e)
 {
     char authority[WIRE_FINGERPRINT];
-    int rc = make(out, pki, fd, GNUTLS_CLIENT, e);
+    int rc = create_wire(out, pki, fd, GNUTLS_CLIENT, e);
 
-    configure(fd);
-    rc = rc == RC_OK ? shake_hands(*out, until, e) : rc;
-    rc = rc == RC_OK ? identity_judge((*out)->tls, authority, e) : rc;
+    configure_socket(fd);
+    rc = rc == RC_OK ? tls_handshake(*out, until, e) : rc;
+    rc = rc == RC_OK ? identity_verify_peer((*out)->tls, authority, e) : rc;
     if (rc == RC_OK && strcmp(authority, peer) != 0) {
         rc = err_set(e, RC_DENIED,
                      "the cluster at this address is not the paired site: its certificate authority (CA) "
@@ -414,7 +417,7 @@ int wire_connect(struct wire **out, const char *pki, const char *address, const 
 {
     int64_t until = monotonic_ms() + ms;
     const char *why = NULL;
-    int fd = dial(address, ms, &why);
+    int fd = connect_to_address(address, ms, &why);
 
     *out = NULL;
     if (fd < 0) {
@@ -423,22 +426,22 @@ int wire_connect(struct wire **out, const char *pki, const char *address, const 
                     "connections from this host");
         return RC_UNREACHABLE;
     }
-    return greet(out, pki, fd, peer, until, e);
+    return client_handshake(out, pki, fd, peer, until, e);
 }
 
 int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGERPRINT], long ms,
                 struct err *e)
 {
-    int rc = make(out, pki, fd, GNUTLS_SERVER, e);
+    int rc = create_wire(out, pki, fd, GNUTLS_SERVER, e);
 
     peer[0] = '\0';
-    configure(fd);
+    configure_socket(fd);
     if (rc == RC_OK) {
         gnutls_certificate_server_set_request((*out)->tls, GNUTLS_CERT_REQUEST);
-        rc = shake_hands(*out, monotonic_ms() + ms, e);
+        rc = tls_handshake(*out, monotonic_ms() + ms, e);
     }
     if (rc == RC_OK) {
-        rc = identity_judge((*out)->tls, peer, e);
+        rc = identity_verify_peer((*out)->tls, peer, e);
         if (rc != RC_OK) {
             (void)wire_send(*out, message_of_error(e), NULL, NULL); /* for the peer's operator */
         }
@@ -452,13 +455,14 @@ int wire_accept(struct wire **out, const char *pki, int fd, char peer[WIRE_FINGE
 
 /* Drains the input before closing. Unread input would cause a reset, which discards data that the peer has
  * not yet read. */
-static void linger(int fd)
+static void drain_before_close(int fd)
 {
     char rest[4096];
     int64_t until = monotonic_ms() + LINGER_MS;
 
     (void)shutdown(fd, SHUT_WR);
-    while (await(fd, POLLIN, until) == RC_OK && read(fd, rest, sizeof rest) > 0 && monotonic_ms() < until) {
+    while (wait_for_socket(fd, POLLIN, until) == RC_OK && read(fd, rest, sizeof rest) > 0 &&
+           monotonic_ms() < until) {
     }
 }
 
@@ -467,11 +471,11 @@ void wire_close(struct wire *w)
     if (w == NULL) {
         return;
     }
-    wire_idle(w);
+    wire_stop_keepalive(w);
     if (w->tls != NULL) {
         (void)gnutls_bye(w->tls, GNUTLS_SHUT_WR);
         if (w->answers) {
-            linger(w->fd);
+            drain_before_close(w->fd);
         }
         gnutls_deinit(w->tls);
     }
@@ -489,7 +493,7 @@ void wire_close(struct wire *w)
 /* ---- messages ---- */
 
 /* Sends all of `data`. Fails if the peer accepts nothing for WIRE_SILENT_MS. */
-static int put(struct wire *w, const uint8_t *data, size_t len, struct err *e)
+static int send_all(struct wire *w, const uint8_t *data, size_t len, struct err *e)
 {
     while (len > 0) {
         int64_t until = monotonic_ms() + WIRE_SILENT_MS;
@@ -497,9 +501,9 @@ static int put(struct wire *w, const uint8_t *data, size_t len, struct err *e)
         int rc;
 
         while (n < 0) {
-            rc = retry(w, n, until, e);
+            rc = wait_before_retry(w, n, until, e);
             if (rc != RC_OK) {
-                return rc == RC_TIMED_OUT ? dead(e, "timed out while sending") : rc;
+                return rc == RC_TIMED_OUT ? fail_connection_lost(e, "timed out while sending") : rc;
             }
             n = gnutls_record_send(w->tls, data, len);
         }
@@ -526,11 +530,11 @@ int wire_send(struct wire *w, struct json_object *message, const void *data, str
         memcpy(w->out + MESSAGE_HEAD + len, data, bytes);
     }
     json_object_put(message);
-    return put(w, w->out, MESSAGE_HEAD + len + bytes, e);
+    return send_all(w, w->out, MESSAGE_HEAD + len + bytes, e);
 }
 
 /* Receives exactly `len` bytes: the first within `first` ms, and each further one within WIRE_SILENT_MS. */
-static int get(struct wire *w, void *to, size_t len, int64_t first, struct err *e)
+static int receive_all(struct wire *w, void *to, size_t len, int64_t first, struct err *e)
 {
     uint8_t *data = to;
     int64_t until = monotonic_ms() + first;
@@ -538,10 +542,12 @@ static int get(struct wire *w, void *to, size_t len, int64_t first, struct err *
 
     while (len > 0) {
         ssize_t n = gnutls_record_recv(w->tls, data, len);
-        int rc = n > 0 ? RC_OK : retry(w, n, until, e);
+        int rc = n > 0 ? RC_OK : wait_before_retry(w, n, until, e);
 
         if (rc != RC_OK) {
-            return rc == RC_TIMED_OUT && begun ? dead(e, "timed out while receiving a message") : rc;
+            return rc == RC_TIMED_OUT && begun
+                       ? fail_connection_lost(e, "timed out while receiving a message")
+                       : rc;
         }
         if (n > 0) {
             data += n;
@@ -558,13 +564,13 @@ static int get_message(struct wire *w, struct json_object **message, void *data,
 {
     uint8_t head[MESSAGE_HEAD];
     size_t text = 0;
-    int rc = get(w, head, sizeof head, first, e);
+    int rc = receive_all(w, head, sizeof head, first, e);
 
     rc = rc == RC_OK ? message_length(head, &text, e) : rc;
-    rc = rc == RC_OK ? get(w, w->text, text, WIRE_SILENT_MS, e) : rc;
+    rc = rc == RC_OK ? receive_all(w, w->text, text, WIRE_SILENT_MS, e) : rc;
     rc = rc == RC_OK ? message_read(w->text, text, message, len, e) : rc;
     if (rc == RC_OK && *len > 0) {
-        rc = data != NULL ? get(w, data, *len, WIRE_SILENT_MS, e)
+        rc = data != NULL ? receive_all(w, data, *len, WIRE_SILENT_MS, e)
                           : err_set(e, RC_BAD_INPUT, "protocol error: the other site sent unexpected data");
     }
     if (rc != RC_OK) {
@@ -595,14 +601,14 @@ int wire_receive(struct wire *w, struct json_object **message, void *data, size_
                    BUSY_MAX * BUSY_S / 60);
 }
 
-bool wire_heard(struct wire *w)
+bool wire_has_input(struct wire *w)
 {
-    return gnutls_record_check_pending(w->tls) > 0 || await(w->fd, POLLIN, 0) == RC_OK;
+    return gnutls_record_check_pending(w->tls) > 0 || wait_for_socket(w->fd, POLLIN, 0) == RC_OK;
 }
 
 /* ---- keepalives during slow requests ---- */
 
-static void *say_busy(void *arg)
+static void *keepalive_thread(void *arg)
 {
     struct wire *w = arg;
     struct timespec until;
@@ -621,20 +627,20 @@ static void *say_busy(void *arg)
     return NULL;
 }
 
-int wire_busy(struct wire *w, struct err *e)
+int wire_start_keepalive(struct wire *w, struct err *e)
 {
     if (w->is_busy) {
         return RC_OK;
     }
     w->is_busy = true;
-    if (pthread_create(&w->busy, NULL, say_busy, w) != 0) {
+    if (pthread_create(&w->busy, NULL, keepalive_thread, w) != 0) {
         w->is_busy = false;
         return err_set(e, RC_NO_MEMORY, "cannot start a thread");
     }
     return RC_OK;
 }
 
-void wire_idle(struct wire *w)
+void wire_stop_keepalive(struct wire *w)
 {
     if (!w->is_busy) {
         return;

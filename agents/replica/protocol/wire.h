@@ -60,11 +60,11 @@ int wire_receive(struct wire *w, struct json_object **message, void *data, size_
                  struct err *e);
 
 /* True if at least the beginning of a message is waiting for wire_receive(). */
-bool wire_heard(struct wire *w);
+bool wire_has_input(struct wire *w);
 
 /* Starts a thread that sends "busy" every few seconds, so that the peer's wire_receive() keeps waiting for
- * the reply. Nothing else may use `w` until wire_idle(). */
-int wire_busy(struct wire *w, struct err *e);
-void wire_idle(struct wire *w);
+ * the reply. Nothing else may use `w` until wire_stop_keepalive(). */
+int wire_start_keepalive(struct wire *w, struct err *e);
+void wire_stop_keepalive(struct wire *w);
 
 #endif

@@ -12,7 +12,7 @@
 
 /* Copies a string member. Returns false if it does not fit, because a truncated name would refer to
  * something else. */
-static bool text(struct json_object *o, const char *key, char *out, size_t size)
+static bool copy_string_member(struct json_object *o, const char *key, char *out, size_t size)
 {
     const char *value = message_text(o, key);
 
@@ -30,11 +30,12 @@ static bool read_site(struct json_object *o, struct work_site *s)
     s->hears = message_flag(o, "hears");
     s->prove = message_flag(o, "prove");
     s->moves = message_flag(o, "moves");
-    return text(o, "name", s->name, sizeof s->name) && name_valid(s->name) &&
-           text(o, "addresses", s->addresses, sizeof s->addresses) &&
-           text(o, "peer", s->peer, sizeof s->peer) && text(o, "secret", s->secret, sizeof s->secret) &&
-           text(o, "secret_hash", s->secret_hash, sizeof s->secret_hash) &&
-           text(o, "folder", s->folder, sizeof s->folder);
+    return copy_string_member(o, "name", s->name, sizeof s->name) && name_valid(s->name) &&
+           copy_string_member(o, "addresses", s->addresses, sizeof s->addresses) &&
+           copy_string_member(o, "peer", s->peer, sizeof s->peer) &&
+           copy_string_member(o, "secret", s->secret, sizeof s->secret) &&
+           copy_string_member(o, "secret_hash", s->secret_hash, sizeof s->secret_hash) &&
+           copy_string_member(o, "folder", s->folder, sizeof s->folder);
 }
 
 static bool read_vm(struct json_object *o, struct work_vm *v)
@@ -58,21 +59,23 @@ static bool read_vm(struct json_object *o, struct work_vm *v)
     v->limit = message_number(o, "limit");
     v->begin_ms = (int64_t)message_number(o, "begin_ms");
     v->proven_ms = (int64_t)message_number(o, "proven_ms");
-    if (!text(o, "name", v->name, sizeof v->name) || !name_valid(v->name)) {
+    if (!copy_string_member(o, "name", v->name, sizeof v->name) || !name_valid(v->name)) {
         return false;
     }
-    if (!text(o, "priority", v->priority, sizeof v->priority)) {
+    if (!copy_string_member(o, "priority", v->priority, sizeof v->priority)) {
         return false;
     }
-    if (!text(o, "uuid", v->uuid, sizeof v->uuid) || v->uuid[0] == '\0') {
+    if (!copy_string_member(o, "uuid", v->uuid, sizeof v->uuid) || v->uuid[0] == '\0') {
         return false;
     }
-    if (!text(o, "site", v->site, sizeof v->site) || !text(o, "hours", v->hours, sizeof v->hours) ||
-        !text(o, "address", v->address, sizeof v->address)) {
+    if (!copy_string_member(o, "site", v->site, sizeof v->site) ||
+        !copy_string_member(o, "hours", v->hours, sizeof v->hours) ||
+        !copy_string_member(o, "address", v->address, sizeof v->address)) {
         return false;
     }
-    return text(o, "memory", v->memory, sizeof v->memory) && text(o, "disks", v->disks, sizeof v->disks) &&
-           text(o, "folder", v->folder, sizeof v->folder);
+    return copy_string_member(o, "memory", v->memory, sizeof v->memory) &&
+           copy_string_member(o, "disks", v->disks, sizeof v->disks) &&
+           copy_string_member(o, "folder", v->folder, sizeof v->folder);
 }
 
 int work_read(struct work *w, struct json_object *answer, struct err *e)
@@ -81,7 +84,7 @@ int work_read(struct work *w, struct json_object *answer, struct err *e)
     uint64_t port = message_number(answer, "port");
 
     memset(w, 0, sizeof *w);
-    (void)text(answer, "cluster", w->cluster, sizeof w->cluster);
+    (void)copy_string_member(answer, "cluster", w->cluster, sizeof w->cluster);
     w->port = port > 0 && port <= UINT16_MAX ? (uint16_t)port : WIRE_PORT;
     for (size_t i = 0; i < list_length(sites) && w->sites < WORK_SITES_MAX; i++) {
         w->sites += read_site(json_object_array_get_idx(sites, i), &w->site[w->sites]);
@@ -112,7 +115,7 @@ const struct work_site *work_site(const struct work *w, const char *name)
     return NULL;
 }
 
-const struct work_site *work_peer(const struct work *w, const char *peer)
+const struct work_site *work_site_by_peer(const struct work *w, const char *peer)
 {
     for (unsigned i = 0; i < w->sites && peer[0] != '\0'; i++) {
         if (strcmp(w->site[i].peer, peer) == 0) {
@@ -122,7 +125,7 @@ const struct work_site *work_peer(const struct work *w, const char *peer)
     return NULL;
 }
 
-const struct work_site *work_secret(const struct work *w, const char *secret)
+const struct work_site *work_site_by_secret(const struct work *w, const char *secret)
 {
     unsigned char sum[32];
     char hash[WIRE_FINGERPRINT] = "";
@@ -157,7 +160,7 @@ struct json_object *daemon_show_vm(const struct daemon *d, const char *name, str
     return d->call(d->ctx, "vm show", args, &vm, e) == RC_OK ? vm : NULL;
 }
 
-int work_ask(const struct daemon *d, struct work *w, struct err *e)
+int work_fetch(const struct daemon *d, struct work *w, struct err *e)
 {
     AUTO_JSON struct json_object *answer = NULL;
     struct work next;

@@ -116,15 +116,15 @@ int daemon_command(const struct daemon *d, const char *command, struct json_obje
 struct json_object *daemon_show_vm(const struct daemon *d, const char *name, struct err *e);
 
 /* Fetches the work from clusterd. Keeps the old *w if that fails. */
-int work_ask(const struct daemon *d, struct work *w, struct err *e);
+int work_fetch(const struct daemon *d, struct work *w, struct err *e);
 /* Parses the answer. Missing members count as empty. A site or VM with an overlong or invalid member is
  * skipped. Always call work_fini() afterwards. */
 int work_read(struct work *w, struct json_object *answer, struct err *e);
 void work_fini(struct work *w);
 const struct work_site *work_site(const struct work *w, const char *name);
 /* Returns the site with this CA fingerprint, or NULL. */
-const struct work_site *work_peer(const struct work *w, const char *peer);
+const struct work_site *work_site_by_peer(const struct work *w, const char *peer);
 /* Returns the unpaired site whose access key has this secret, or NULL. */
-const struct work_site *work_secret(const struct work *w, const char *secret);
+const struct work_site *work_site_by_secret(const struct work *w, const char *secret);
 
 #endif

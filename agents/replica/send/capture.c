@@ -34,7 +34,7 @@
 #define PER_L1  ((uint64_t)CLUSTER / 8 * CLUSTER) /* disk bytes covered by one L1 entry */
 #define L1_AT   (3 * CLUSTER)
 
-struct header { /* see QEMU's docs/interop/qcow2.txt; all fields are big-endian */
+struct qcow2_header { /* see QEMU's docs/interop/qcow2.txt; all fields are big-endian */
     uint32_t magic, version;
     uint64_t backing_at;
     uint32_t backing_len, cluster_bits;
@@ -46,14 +46,14 @@ struct header { /* see QEMU's docs/interop/qcow2.txt; all fields are big-endian 
     uint32_t refcount_order, length;
 };
 
-_Static_assert(sizeof(struct header) == 104, "the header of version 3");
+_Static_assert(sizeof(struct qcow2_header) == 104, "the header of version 3");
 
-static int write_image(int fd, uint64_t size)
+static int write_empty_qcow2(int fd, uint64_t size)
 {
     uint64_t entries = (size + PER_L1 - 1) / PER_L1, l1_clusters = (entries * 8 + CLUSTER - 1) / CLUSTER;
     uint64_t block_at = htobe64(2 * CLUSTER);
     uint16_t refs[64];
-    struct header h = {
+    struct qcow2_header h = {
         .magic = htobe32(0x514649fb), /* "QFI\xfb" */
         .version = htobe32(3),
         .cluster_bits = htobe32(16),
@@ -92,7 +92,7 @@ static int fleece_make(const char *path, uint64_t size, uid_t uid, gid_t gid, st
 
     (void)unlink(path);
     fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0 || write_image(fd, size) < 0 || fchown(fd, uid, gid) < 0) {
+    if (fd < 0 || write_empty_qcow2(fd, size) < 0 || fchown(fd, uid, gid) < 0) {
         rc = err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
         (void)unlink(path);
     }
@@ -106,7 +106,7 @@ static int fleece_make(const char *path, uint64_t size, uid_t uid, gid_t gid, st
 #define TURNS   "/run/clusterd/captures"
 #define TURN_MS 60000
 
-static void name_job(char out[64], const struct mark_disk *d)
+static void capture_job_name(char out[64], const struct mark_disk *d)
 {
     (void)snprintf(out, 64, CAPTURE_PREFIX "%s", d->name);
 }
@@ -117,7 +117,7 @@ static void fleece_path(const struct capture *c, const struct mark_disk *d, char
 }
 
 /* Turns a failure into RC_BUSY if QEMU's message shows a conflict with another job or backup. */
-static int or_busy(int rc, struct err *e)
+static int map_busy_error(int rc, struct err *e)
 {
     static const char *const words[] = {"busy", "in use", "already running"};
 
@@ -155,13 +155,13 @@ static int capture_check_moves(const struct capture *c, struct err *e)
 /* ---- locking, and deferring signals during a capture ---- */
 
 /* QEMU has only one NBD server, so a VM's replication and its backup must take turns. */
-static int take_turn(struct capture *c, struct err *e)
+static int lock_capture(struct capture *c, struct err *e)
 {
     c->turn = c->uuid != NULL ? lock_take(TURNS, c->uuid, TURN_MS, e) : -1;
     return c->uuid == NULL || c->turn >= 0 ? RC_OK : c->turn;
 }
 
-static void end_turn(struct capture *c)
+static void unlock_capture(struct capture *c)
 {
     if (c->turn >= 0) {
         (void)close(c->turn);
@@ -169,7 +169,7 @@ static void end_turn(struct capture *c)
     c->turn = -1;
 }
 
-static void hold_on(struct capture *c)
+static void defer_signals(struct capture *c)
 {
     sigset_t term;
 
@@ -185,9 +185,9 @@ static void hold_on(struct capture *c)
 }
 
 /* Releases the lock and restores the signal settings. A signal that arrived meanwhile now takes effect. */
-static void let_go(struct capture *c)
+static void unlock_and_restore_signals(struct capture *c)
 {
-    end_turn(c);
+    unlock_capture(c);
     (void)prctl(PR_SET_PDEATHSIG, c->orphaned);
     if (c->orphaned != 0 && getppid() != c->parent) {
         (void)raise(c->orphaned);
@@ -197,7 +197,7 @@ static void let_go(struct capture *c)
 
 /* ---- removing a capture from QEMU ---- */
 
-static bool is_ours(const char *name)
+static bool has_capture_prefix(const char *name)
 {
     return strncmp(name, CAPTURE_PREFIX, sizeof CAPTURE_PREFIX - 1) == 0;
 }
@@ -209,19 +209,19 @@ static int count_jobs(const struct capture *c, struct err *e)
     int rc = qmp_call(c->qmp, "query-block-jobs", NULL, &jobs, e), n = 0;
 
     for (size_t i = 0; rc == RC_OK && i < json_object_array_length(jobs); i++) {
-        n += is_ours(qmp_text(json_object_array_get_idx(jobs, i), "device"));
+        n += has_capture_prefix(qmp_text(json_object_array_get_idx(jobs, i), "device"));
     }
     return rc == RC_OK ? n : rc;
 }
 
-static int end_jobs(const struct capture *c, struct err *e)
+static int cancel_jobs(const struct capture *c, struct err *e)
 {
     const struct timespec poll = {0, POLL_NS};
     char job[64];
     int left;
 
     for (unsigned i = 0; i < c->disks->disks; i++) {
-        name_job(job, &c->disks->disk[i]);
+        capture_job_name(job, &c->disks->disk[i]);
         (void)qmp_call(c->qmp, "block-job-cancel", qmp_object("device:s", job), NULL, NULL);
     }
     left = count_jobs(c, e);
@@ -241,7 +241,7 @@ static void drop_fleeces(const struct capture *c)
     char path[4096], node[64];
 
     for (unsigned i = 0; i < c->disks->disks; i++) {
-        name_job(node, &c->disks->disk[i]);
+        capture_job_name(node, &c->disks->disk[i]);
         fleece_path(c, &c->disks->disk[i], path);
         if (access(path, F_OK) == 0) {
             (void)qmp_call(c->qmp, "blockdev-del", qmp_object("node-name:s", node), NULL, NULL);
@@ -250,7 +250,7 @@ static void drop_fleeces(const struct capture *c)
     }
 }
 
-static int release(struct capture *c, struct err *e)
+static int tear_down_capture(struct capture *c, struct err *e)
 {
     int rc = RC_OK;
 
@@ -260,7 +260,7 @@ static int release(struct capture *c, struct err *e)
         c->serving = false;
     }
     if (rc == RC_OK && c->moment) {
-        rc = end_jobs(c, e);
+        rc = cancel_jobs(c, e);
         drop_fleeces(c);
     }
     return rc;
@@ -274,7 +274,7 @@ static int add_fleece(const struct capture *c, const struct mark_disk *d, struct
     char path[4096], node[64];
     int rc;
 
-    name_job(node, d);
+    capture_job_name(node, d);
     fleece_path(c, d, path);
     rc = fleece_make(path, d->size, c->uid, c->gid, e);
     if (rc != RC_OK) {
@@ -288,7 +288,7 @@ static int add_fleece(const struct capture *c, const struct mark_disk *d, struct
         NULL, e);
 }
 
-static int serve(const struct capture *c, struct err *e)
+static int start_nbd_server(const struct capture *c, struct err *e)
 {
     struct json_object *addr = qmp_object("type:s data:o", "unix", qmp_object("path:s", c->socket));
 
@@ -306,11 +306,11 @@ static int make_mark(const struct capture *c, struct err *e)
         return RC_OK;
     }
     steps = json_object_new_array();
-    marks_steps(c->disks, c->since, c->point, steps);
+    marks_add_create_actions(c->disks, c->since, c->point, steps);
     for (unsigned i = 0; c->moment && i < c->disks->disks; i++) {
         const struct mark_disk *d = &c->disks->disk[i];
 
-        name_job(job, d);
+        capture_job_name(job, d);
         append_json(steps, qmp_action("blockdev-backup", qmp_object("job-id:s device:s target:s sync:s", job,
                                                                     d->node, job, "none")));
     }
@@ -324,12 +324,12 @@ static int make_mark(const struct capture *c, struct err *e)
     return rc;
 }
 
-static int export(const struct capture *c, const struct mark_disk *d, struct err *e)
+static int export_disk(const struct capture *c, const struct mark_disk *d, struct err *e)
 {
     struct json_object *args;
     char name[64], mark[80];
 
-    name_job(name, d);
+    capture_job_name(name, d);
     args = qmp_object("id:s type:s node-name:s name:s", name, "nbd", c->moment ? name : d->node, name);
     if (c->since > 0) {
         struct json_object *list = json_object_new_array();
@@ -348,25 +348,25 @@ int capture_begin(struct capture *c, struct err *e)
 
     e = e != NULL ? e : &own;
     c->serving = false;
-    if (c->point != 0 && c->since != 0 && !marks_are_settled(c->disks, c->since)) {
+    if (c->point != 0 && c->since != 0 && !marks_are_merged(c->disks, c->since)) {
         return err_set(e, RC_FAILED,
                        "cannot read the VM's changed disk blocks, because the replication agent has not yet "
                        "merged QEMU's dirty bitmaps (which track the changes)");
     }
-    rc = take_turn(c, e);
+    rc = lock_capture(c, e);
     if (rc != RC_OK) {
         return rc;
     }
     rc = capture_check_moves(c, e);
     if (rc != RC_OK) {
-        end_turn(c);
+        unlock_capture(c);
         return rc;
     }
-    hold_on(c);
-    rc = serve(c, e);
+    defer_signals(c);
+    rc = start_nbd_server(c, e);
     if (rc != RC_OK) { /* another program's NBD server is running; nothing to undo */
-        let_go(c);
-        return or_busy(rc, e);
+        unlock_and_restore_signals(c);
+        return map_busy_error(rc, e);
     }
     c->serving = true;
     for (unsigned i = 0; c->moment && i < c->disks->disks && rc == RC_OK; i++) {
@@ -374,26 +374,26 @@ int capture_begin(struct capture *c, struct err *e)
     }
     rc = rc == RC_OK ? make_mark(c, e) : rc;
     for (unsigned i = 0; i < c->disks->disks && rc == RC_OK; i++) {
-        rc = export(c, &c->disks->disk[i], e);
+        rc = export_disk(c, &c->disks->disk[i], e);
     }
     if (rc != RC_OK) {
-        (void)release(c, NULL);
-        let_go(c);
+        (void)tear_down_capture(c, NULL);
+        unlock_and_restore_signals(c);
     }
-    return or_busy(rc, e);
+    return map_busy_error(rc, e);
 }
 
 /* ---- ending a capture ---- */
 
 int capture_end(struct capture *c, struct err *e)
 {
-    int rc = release(c, e);
+    int rc = tear_down_capture(c, e);
 
-    let_go(c);
+    unlock_and_restore_signals(c);
     return rc;
 }
 
-static bool is_heard(const char *path)
+static bool is_socket_listening(const char *path)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
     AUTO_CLOSE int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -404,7 +404,7 @@ static bool is_heard(const char *path)
 
 /* True if an earlier capture has left files. They are created before the QEMU objects and removed after
  * them. */
-static bool has_left(const struct capture *c)
+static bool has_leftover_files(const struct capture *c)
 {
     bool left = access(c->socket, F_OK) == 0;
     char path[4096];
@@ -418,17 +418,17 @@ static bool has_left(const struct capture *c)
 
 int capture_clear(struct capture *c, struct err *e)
 {
-    int rc = take_turn(c, e); /* else the files could belong to a live capture */
+    int rc = lock_capture(c, e); /* else the files could belong to a live capture */
 
-    if (rc == RC_OK && has_left(c)) {
+    if (rc == RC_OK && has_leftover_files(c)) {
         /* Stop the NBD server only if this QEMU is listening. The socket may be left from an earlier QEMU
          * process. */
-        c->serving = access(c->socket, F_OK) == 0 && is_heard(c->socket);
+        c->serving = access(c->socket, F_OK) == 0 && is_socket_listening(c->socket);
         (void)unlink(c->socket);
         c->moment = true;
-        rc = release(c, e);
+        rc = tear_down_capture(c, e);
     }
-    end_turn(c);
+    unlock_capture(c);
     return rc;
 }
 
@@ -444,7 +444,7 @@ struct extent {
     uint32_t flags;
 };
 
-struct reading {
+struct capture_reader {
     struct capture *c;
     capture_take *take;
     void *ctx;
@@ -458,12 +458,12 @@ struct reading {
     int64_t looked_ms;
 };
 
-static int fail(const struct reading *r, struct err *e)
+static int fail_nbd_read(const struct capture_reader *r, struct err *e)
 {
     return err_set(e, RC_FAILED, "cannot read disk %s from QEMU: %s", r->disk, nbd_get_error());
 }
 
-static int connect_disk(struct reading *r, const struct mark_disk *d, struct err *e)
+static int connect_disk(struct capture_reader *r, const struct mark_disk *d, struct err *e)
 {
     char name[64], mark[80], context[120] = LIBNBD_CONTEXT_BASE_ALLOCATION;
 
@@ -477,7 +477,7 @@ static int connect_disk(struct reading *r, const struct mark_disk *d, struct err
     r->nbd = nbd_create();
     if (r->nbd == NULL || nbd_set_export_name(r->nbd, name) < 0 ||
         nbd_add_meta_context(r->nbd, context) < 0 || nbd_connect_unix(r->nbd, r->c->socket) < 0) {
-        return fail(r, e);
+        return fail_nbd_read(r, e);
     }
     /* Without the context, all blocks would appear clean. */
     return nbd_can_meta_context(r->nbd, context) == 1
@@ -485,9 +485,10 @@ static int connect_disk(struct reading *r, const struct mark_disk *d, struct err
                : err_set(e, RC_FAILED, "QEMU does not report the changed blocks of disk %s", d->name);
 }
 
-static int heard(void *arg, const char *context, uint64_t offset, uint32_t *entries, size_t n, int *error)
+static int on_block_status(void *arg, const char *context, uint64_t offset, uint32_t *entries, size_t n,
+                           int *error)
 {
-    struct reading *r = arg;
+    struct capture_reader *r = arg;
 
     (void)context;
     (void)error;
@@ -499,7 +500,7 @@ static int heard(void *arg, const char *context, uint64_t offset, uint32_t *entr
 }
 
 /* Aborts the capture if the volume is nearly full or the VM is being migrated, because both take priority. */
-static int look_around(struct reading *r, struct err *e)
+static int check_must_yield(struct capture_reader *r, struct err *e)
 {
     int64_t ms = monotonic_ms();
     struct statvfs fs;
@@ -519,8 +520,8 @@ static int look_around(struct reading *r, struct err *e)
 }
 
 /* Passes one piece to take(). If take() declines it, the capture's position stays at that piece. */
-static int give(const struct reading *r, unsigned disk, uint64_t at, const void *data, uint64_t len,
-                struct err *e)
+static int deliver_piece(const struct capture_reader *r, unsigned disk, uint64_t at, const void *data,
+                         uint64_t len, struct err *e)
 {
     int rc;
 
@@ -531,7 +532,7 @@ static int give(const struct reading *r, unsigned disk, uint64_t at, const void 
     return rc;
 }
 
-static int read_data(struct reading *r, unsigned disk, uint64_t at, uint64_t end, struct err *e)
+static int read_data(struct capture_reader *r, unsigned disk, uint64_t at, uint64_t end, struct err *e)
 {
     int rc = RC_OK;
 
@@ -539,18 +540,19 @@ static int read_data(struct reading *r, unsigned disk, uint64_t at, uint64_t end
         size_t n = end - at < READ_MAX ? (size_t)(end - at) : READ_MAX;
 
         if (nbd_pread(r->nbd, r->data, n, at, 0) < 0) {
-            return fail(r, e);
+            return fail_nbd_read(r, e);
         }
         for (size_t i = 0; i < n && rc == RC_OK; i += DELTA_BLOCK) {
-            rc = give(r, disk, at + i, r->data + i, n - i < DELTA_BLOCK ? n - i : DELTA_BLOCK, e);
+            rc = deliver_piece(r, disk, at + i, r->data + i, n - i < DELTA_BLOCK ? n - i : DELTA_BLOCK, e);
         }
         at += n;
-        rc = rc == RC_OK ? look_around(r, e) : rc;
+        rc = rc == RC_OK ? check_must_yield(r, e) : rc;
     }
     return rc;
 }
 
-static int give_zeros(const struct reading *r, unsigned disk, uint64_t at, uint64_t end, struct err *e)
+static int deliver_zeros(const struct capture_reader *r, unsigned disk, uint64_t at, uint64_t end,
+                         struct err *e)
 {
     int rc = RC_OK;
 
@@ -558,14 +560,14 @@ static int give_zeros(const struct reading *r, unsigned disk, uint64_t at, uint6
         uint64_t next = (at / CAPTURE_ZEROS + 1) * CAPTURE_ZEROS;
 
         next = next < end ? next : end;
-        rc = give(r, disk, at, NULL, next - at, e);
+        rc = deliver_piece(r, disk, at, NULL, next - at, e);
         at = next;
     }
     return rc;
 }
 
 /* Reads [r->done, end), rounded to whole blocks. A block counts as zeros only if all of it is zero. */
-static int read_part(struct reading *r, unsigned disk, uint64_t end, bool zeros, struct err *e)
+static int read_range(struct capture_reader *r, unsigned disk, uint64_t end, bool zeros, struct err *e)
 {
     uint64_t from = r->done, over = end % DELTA_BLOCK;
 
@@ -577,35 +579,35 @@ static int read_part(struct reading *r, unsigned disk, uint64_t end, bool zeros,
         return RC_OK;
     }
     r->done = end;
-    return zeros ? give_zeros(r, disk, from, end, e) : read_data(r, disk, from, end, e);
+    return zeros ? deliver_zeros(r, disk, from, end, e) : read_data(r, disk, from, end, e);
 }
 
-static int read_extent(struct reading *r, unsigned disk, const struct extent *x, struct err *e)
+static int read_extent(struct capture_reader *r, unsigned disk, const struct extent *x, struct err *e)
 {
     uint64_t end = x->offset + x->len;
 
     if (r->c->since == 0) {
-        return read_part(r, disk, end, (x->flags & LIBNBD_STATE_ZERO) != 0, e);
+        return read_range(r, disk, end, (x->flags & LIBNBD_STATE_ZERO) != 0, e);
     }
     if ((x->flags & 1) == 0) { /* bit 0 is set for a dirty extent */
         r->done = end;
         return RC_OK;
     }
-    return read_part(r, disk, end, false, e);
+    return read_range(r, disk, end, false, e);
 }
 
-static int read_disk(struct reading *r, unsigned disk, struct err *e)
+static int read_disk(struct capture_reader *r, unsigned disk, struct err *e)
 {
     int rc = RC_OK;
 
     r->done = disk == r->c->disk ? r->c->offset : 0;
     for (uint64_t at = r->done; at < r->size && rc == RC_OK;) {
         uint64_t ask = r->size - at < ASK_MAX ? r->size - at : ASK_MAX;
-        nbd_extent_callback hear = {.callback = heard, .user_data = r};
+        nbd_extent_callback hear = {.callback = on_block_status, .user_data = r};
 
         r->extents = 0;
         if (nbd_block_status(r->nbd, ask, at, hear, 0) < 0 || r->extents == 0) {
-            return fail(r, e);
+            return fail_nbd_read(r, e);
         }
         for (size_t i = 0; i < r->extents && rc == RC_OK; i++) {
             rc = read_extent(r, disk, &r->extent[i], e);
@@ -617,7 +619,7 @@ static int read_disk(struct reading *r, unsigned disk, struct err *e)
 
 int capture_read(struct capture *c, capture_take *take, void *ctx, struct err *e)
 {
-    struct reading *r = calloc(1, sizeof *r);
+    struct capture_reader *r = calloc(1, sizeof *r);
     int rc = RC_OK;
 
     if (r == NULL || (r->data = malloc(READ_MAX)) == NULL) {

@@ -20,7 +20,7 @@
 
 struct capture {
     const struct qmp *qmp;
-    struct mark_disks *disks; /* as left by marks_settle(), or without marks */
+    struct mark_disks *disks; /* as left by marks_merge(), or without marks */
     const char *socket;       /* QEMU creates it; must be short, and writable by QEMU's user */
     const char *folder;       /* directory for the fleecing images */
     uid_t uid;                /* QEMU's user */

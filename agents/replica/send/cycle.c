@@ -27,7 +27,7 @@
  * Returns a number that no point or mark has used. It is the current time, so that numbers increase across
  * all nodes, but always exceeds the previous number in case a clock has gone back.
  */
-static uint64_t cycle_number(struct cycle *c)
+static uint64_t next_point_number(struct cycle *c)
 {
     uint64_t now = (uint64_t)realtime_ms();
 
@@ -47,7 +47,7 @@ static void add_disk(struct delta_head *h, const char *name, uint64_t size)
 }
 
 /* Fills in the delta header for a new point, and reads the VM's firmware state. */
-static int cycle_head(struct cycle *c, uint64_t point, struct err *e)
+static int build_delta_head(struct cycle *c, uint64_t point, struct err *e)
 {
     const struct mark_disks *d = &c->vm->disks;
     int rc;
@@ -80,7 +80,7 @@ static int cycle_head(struct cycle *c, uint64_t point, struct err *e)
 /* ---- sending ---- */
 
 /* Signals progress, so that the cycle is not killed as hung. */
-static void cycle_moves(const struct cycle *c)
+static void signal_progress(const struct cycle *c)
 {
     if (c->to != NULL && c->to->alive != NULL) {
         c->to->alive();
@@ -89,12 +89,12 @@ static void cycle_moves(const struct cycle *c)
 
 /* Pauses and returns true if a request should be retried after a connection failure. This lets a large
  * transfer survive an outage of several minutes. *waited must start at 0. */
-static bool cycle_waits(const struct cycle *c, int rc, int *waited)
+static bool wait_for_reconnect(const struct cycle *c, int rc, int *waited)
 {
     if (!wire_is_down(rc) || *waited >= PATIENT_S) {
         return false;
     }
-    cycle_moves(c);
+    signal_progress(c);
     (void)sleep(AGAIN_S);
     *waited += AGAIN_S;
     return true;
@@ -106,11 +106,11 @@ static int send_file(struct cycle *c, int fd, bool patient, struct err *e)
 
     do {
         rc = send_delta(c->to, fd, &c->head, NULL, NULL, e);
-    } while (patient && cycle_waits(c, rc, &waited));
+    } while (patient && wait_for_reconnect(c, rc, &waited));
     return rc;
 }
 
-static void is_there(struct cycle *c)
+static void record_delta_sent(struct cycle *c)
 {
     if (c->head.point < c->there.newest) {
         return; /* a leftover in this host's own spool; another host has sent newer points since */
@@ -119,7 +119,7 @@ static void is_there(struct cycle *c)
         c->there.newest = c->base = c->head.point;
         c->there.coming = 0;
         c->figures.point_ms = c->news->point_ms = c->head.time_ms;
-        c->figures.disk_bytes = (int64_t)marks_size(&c->vm->disks);
+        c->figures.disk_bytes = (int64_t)marks_total_disk_size(&c->vm->disks);
     } else {
         c->there.coming = c->base = c->head.point;
     }
@@ -127,7 +127,7 @@ static void is_there(struct cycle *c)
 }
 
 /* Sends all spooled files in order. With `patient`, waits out a network outage of up to PATIENT_S. */
-static int cycle_send(struct cycle *c, bool patient, struct err *e)
+static int send_spooled_files(struct cycle *c, bool patient, struct err *e)
 {
     int fd, rc;
 
@@ -140,26 +140,27 @@ static int cycle_send(struct cycle *c, bool patient, struct err *e)
             return rc;
         }
         c->bytes += size > 0 ? (uint64_t)size : 0;
-        spool_sent(&c->spool, &c->head);
-        is_there(c);
+        spool_remove_sent(&c->spool, &c->head);
+        record_delta_sent(c);
     }
     return rc == RC_NOT_FOUND ? RC_OK : rc;
 }
 
 /* ---- capturing a point ---- */
 
-static int put(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
+static int spool_piece(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len,
+                       struct err *e)
 {
     struct cycle *c = ctx;
 
-    cycle_moves(c);
+    signal_progress(c);
     return spool_put(&c->spool, disk, offset, data, len, e);
 }
 
 /* True if the guest should be frozen: it has an agent, and this point will be kept as a recovery point. */
-static bool will_stay(const struct cycle *c)
+static bool should_freeze_guest(const struct cycle *c)
 {
-    return c->vm->agent && (is_backup(c) || store_keeps(c->figures.point_ms, realtime_ms()));
+    return c->vm->agent && (is_backup(c) || store_is_first_of_hour(c->figures.point_ms, realtime_ms()));
 }
 
 /* The firmware state is small, so it is sent in full with each point. */
@@ -188,27 +189,27 @@ static int finish_point(struct cycle *c, struct err *e)
 }
 
 /* Spools all changes since c->since, up to one instant for all disks. */
-static int capture_moment(struct cycle *c, struct err *e)
+static int capture_point_in_time(struct cycle *c, struct err *e)
 {
     struct freeze freeze = {.uuid = c->to != NULL ? c->to->vm->uuid : ""};
     struct capture *k = &c->vm->capture;
     int rc, ended;
 
     k->since = c->since;
-    k->point = cycle_number(c);
+    k->point = next_point_number(c);
     k->moment = true;
     k->disk = 0;
     k->offset = 0;
-    k->freeze = will_stay(c) ? freeze_guest : NULL;
+    k->freeze = should_freeze_guest(c) ? freeze_guest : NULL;
     k->ctx = &freeze;
     rc = capture_begin(k, e);
     if (rc != RC_OK) {
         return rc;
     }
-    rc = cycle_head(c, k->point, e);
+    rc = build_delta_head(c, k->point, e);
     c->head.quiesced = freeze.held;
     spool_begin(&c->spool, &c->head);
-    rc = rc == RC_OK ? capture_read(k, put, c, e) : rc;
+    rc = rc == RC_OK ? capture_read(k, spool_piece, c, e) : rc;
     ended = capture_end(k, rc == RC_OK ? e : NULL);
     rc = rc == RC_OK ? ended : rc;
     return rc == RC_OK ? finish_point(c, e) : rc;
@@ -218,32 +219,32 @@ static int capture_moment(struct cycle *c, struct err *e)
  * Creates a point without fleecing, which is possible if nothing was written since the last point. Returns
  * 1 on success, 0 if the guest has written meanwhile, or a negative error code.
  */
-static int mark_still(struct cycle *c, struct err *e)
+static int make_unchanged_point(struct cycle *c, struct err *e)
 {
     struct capture *k = &c->vm->capture;
     struct json_object *steps = json_object_new_array();
-    uint64_t point = cycle_number(c);
+    uint64_t point = next_point_number(c);
     int rc;
 
-    marks_steps(k->disks, c->since, point, steps);
+    marks_add_create_actions(k->disks, c->since, point, steps);
     rc = qmp_call(k->qmp, "transaction", qmp_object("actions:o", steps), NULL, e);
-    rc = rc == RC_OK ? marks_look(k->qmp, k->disks, e) : rc;
+    rc = rc == RC_OK ? marks_query(k->qmp, k->disks, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
-    if (marks_dirty(k->disks, c->since) > marks_dirty(k->disks, point)) {
-        return marks_settle(k->qmp, k->disks, c->since, e);
+    if (marks_dirty_bytes(k->disks, c->since) > marks_dirty_bytes(k->disks, point)) {
+        return marks_merge(k->qmp, k->disks, c->since, e);
     }
-    rc = cycle_head(c, point, e);
+    rc = build_delta_head(c, point, e);
     spool_begin(&c->spool, &c->head);
     return rc == RC_OK ? 1 : rc;
 }
 
 static int make_point(struct cycle *c, bool still, struct err *e)
 {
-    int rc = still ? mark_still(c, e) : 0;
+    int rc = still ? make_unchanged_point(c, e) : 0;
 
-    return rc == 0 ? capture_moment(c, e) : rc == 1 ? finish_point(c, e) : rc;
+    return rc == 0 ? capture_point_in_time(c, e) : rc == 1 ? finish_point(c, e) : rc;
 }
 
 /* ---- large transfers ---- */
@@ -259,7 +260,7 @@ static int make_point(struct cycle *c, bool still, struct err *e)
 
 #define ROUNDS 8
 
-static uint64_t blocks_of(const struct mark_disk *d)
+static uint64_t disk_block_count(const struct mark_disk *d)
 {
     return (d->size + DELTA_BLOCK - 1) / DELTA_BLOCK;
 }
@@ -274,7 +275,7 @@ static int fetch_sums(struct cycle *c, struct err *e)
 {
     const struct capture *k = &c->vm->capture;
     const struct mark_disk *d = &k->disks->disk[k->disk];
-    uint64_t first = k->offset / CAPTURE_ZEROS * CYCLE_SUMS, left = blocks_of(d) - first;
+    uint64_t first = k->offset / CAPTURE_ZEROS * CYCLE_SUMS, left = disk_block_count(d) - first;
     int rc, waited = 0;
 
     if (!c->compare || has_sums(c, k->disk, k->offset / DELTA_BLOCK)) {
@@ -285,18 +286,19 @@ static int fetch_sums(struct cycle *c, struct err *e)
     c->sums = left < CYCLE_SUMS ? (size_t)left : CYCLE_SUMS;
     do {
         rc = send_sums(c->to, d->name, first, c->sums, c->sum, e);
-    } while (cycle_waits(c, rc, &waited));
+    } while (wait_for_reconnect(c, rc, &waited));
     return rc;
 }
 
-static bool is_same(const struct block_sum *a, const struct block_sum *b)
+static bool sums_equal(const struct block_sum *a, const struct block_sum *b)
 {
     return a->lo == b->lo && a->hi == b->hi;
 }
 
-/* Spools a piece that the replica lacks, or only counts it during cycle_count(). `data` is NULL for zeros. */
-static int put_missing(struct cycle *c, unsigned disk, uint64_t offset, const void *data, uint64_t len,
-                       struct err *e)
+/* Spools a piece that the replica lacks, or only counts it during count_bytes_to_copy(). `data` is NULL for
+ * zeros. */
+static int spool_missing_piece(struct cycle *c, unsigned disk, uint64_t offset, const void *data,
+                               uint64_t len, struct err *e)
 {
     const char *bytes = data;
 
@@ -317,8 +319,8 @@ static int compare_zeros(struct cycle *c, unsigned disk, uint64_t offset, uint64
     for (uint64_t at = offset; at < offset + len && rc == RC_OK; at += DELTA_BLOCK) {
         uint64_t left = offset + len - at;
 
-        if (!is_same(&c->sum[at / DELTA_BLOCK - c->sum_first], &zeros)) {
-            rc = put_missing(c, disk, at, NULL, left < DELTA_BLOCK ? left : DELTA_BLOCK, e);
+        if (!sums_equal(&c->sum[at / DELTA_BLOCK - c->sum_first], &zeros)) {
+            rc = spool_missing_piece(c, disk, at, NULL, left < DELTA_BLOCK ? left : DELTA_BLOCK, e);
         }
     }
     return rc;
@@ -326,7 +328,8 @@ static int compare_zeros(struct cycle *c, unsigned disk, uint64_t offset, uint64
 
 /* The capture_take callback of a large transfer. Returns 1 to pause reading, so that a full part can be
  * sent or more checksums fetched. */
-static int compare(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len, struct err *e)
+static int compare_and_spool(void *ctx, unsigned disk, uint64_t offset, const void *data, uint64_t len,
+                             struct err *e)
 {
     struct cycle *c = ctx;
     uint64_t block = offset / DELTA_BLOCK;
@@ -335,16 +338,18 @@ static int compare(void *ctx, unsigned disk, uint64_t offset, const void *data, 
     if (spool_is_full(&c->spool) || (c->compare && !has_sums(c, disk, block))) {
         return 1;
     }
-    cycle_moves(c);
+    signal_progress(c);
     c->news->bytes += len;
     if (!c->compare) { /* a new replica is all zeros */
-        return data != NULL ? put_missing(c, disk, offset, data, len, e) : RC_OK;
+        return data != NULL ? spool_missing_piece(c, disk, offset, data, len, e) : RC_OK;
     }
     if (data == NULL) {
         return compare_zeros(c, disk, offset, len, e);
     }
     here = block_sum(data, len);
-    return is_same(&here, &c->sum[block - c->sum_first]) ? RC_OK : put_missing(c, disk, offset, data, len, e);
+    return sums_equal(&here, &c->sum[block - c->sum_first])
+               ? RC_OK
+               : spool_missing_piece(c, disk, offset, data, len, e);
 }
 
 /* Continues reading. Returns 1 if the network is needed, 0 at the end of the disks, or an error code. */
@@ -357,7 +362,7 @@ static int read_part(struct cycle *c, struct err *e)
         return rc;
     }
     k->point = 0; /* the mark now exists */
-    rc = capture_read(k, compare, c, e);
+    rc = capture_read(k, compare_and_spool, c, e);
     ended = capture_end(k, rc >= RC_OK ? e : NULL);
     return rc >= RC_OK && ended != RC_OK ? ended : rc;
 }
@@ -376,8 +381,9 @@ static void rewind_disks(struct cycle *c, uint64_t mark)
     c->sums = 0;
 }
 
-/* Counts the bytes that cycle_copy() would send. Reads all disks but writes nothing. c->since must be 0. */
-static int cycle_count(struct cycle *c, uint64_t *bytes, struct err *e)
+/* Counts the bytes that run_large_transfer() would send. Reads all disks but writes nothing. c->since must be
+ * 0. */
+static int count_bytes_to_copy(struct cycle *c, uint64_t *bytes, struct err *e)
 {
     int rc;
 
@@ -395,11 +401,12 @@ static int cycle_count(struct cycle *c, uint64_t *bytes, struct err *e)
 
 static int copy_round(struct cycle *c, struct err *e)
 {
-    uint64_t mark = cycle_number(c);
+    uint64_t mark = next_point_number(c);
     int rc, sent = RC_OK;
 
     rewind_disks(c, mark);
-    rc = cycle_head(c, cycle_number(c), e); /* not the mark's number; a later capture completes the point */
+    rc = build_delta_head(c, next_point_number(c),
+                          e); /* not the mark's number; a later capture completes the point */
     if (rc != RC_OK) {
         return rc;
     }
@@ -409,10 +416,10 @@ static int copy_round(struct cycle *c, struct err *e)
         rc = rc == RC_OK ? read_part(c, e) : rc;
         if (c->spool.out != NULL && (rc == 0 || spool_is_full(&c->spool))) {
             sent = spool_finish(&c->spool, false, e);
-            sent = sent == RC_OK ? cycle_send(c, true, e) : sent;
+            sent = sent == RC_OK ? send_spooled_files(c, true, e) : sent;
             c->figures.copied_bytes = (int64_t)c->news->bytes;
             c->figures.copy_bytes = (int64_t)c->news->of;
-            figures_write(&c->figures, c->spool.folder, c->spool.backup);
+            replica_stats_write(&c->figures, c->spool.folder, c->spool.backup);
         }
     } while (rc == 1 && sent == RC_OK);
     c->since = mark;
@@ -421,7 +428,7 @@ static int copy_round(struct cycle *c, struct err *e)
 
 /* Sends everything, or all changes since c->since, from the live disks. Repeats in rounds until few
  * changes remain for the final capture. */
-static int cycle_copy(struct cycle *c, struct err *e)
+static int run_large_transfer(struct cycle *c, struct err *e)
 {
     struct mark_disks *d = &c->vm->disks;
     uint64_t left = UINT64_MAX, before;
@@ -437,12 +444,12 @@ static int cycle_copy(struct cycle *c, struct err *e)
     c->news->copying = true;
     for (int i = 0; i < ROUNDS && rc == RC_OK && left > c->large / 4; i++) {
         c->news->bytes = 0;
-        c->news->of = c->since == 0 ? marks_size(d) : marks_dirty(d, c->since);
+        c->news->of = c->since == 0 ? marks_total_disk_size(d) : marks_dirty_bytes(d, c->since);
         before = left;
         rc = copy_round(c, e);
-        rc = rc == RC_OK ? marks_look(&c->vm->qmp, d, e) : rc;
+        rc = rc == RC_OK ? marks_query(&c->vm->qmp, d, e) : rc;
         c->compare = false; /* later rounds send only newly written blocks */
-        left = marks_dirty(d, c->since);
+        left = marks_dirty_bytes(d, c->since);
         if (left > before / 2) {
             break; /* the guest writes about as fast as the network sends */
         }
@@ -452,28 +459,28 @@ static int cycle_copy(struct cycle *c, struct err *e)
 
 /* ---- free space for a backup on the VM's own volume ---- */
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t min_u64(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
 /* Returns the temporary space needed. Data waits in the spool, one part at a time, and then in the backup
  * until it is applied to the images. */
-static uint64_t temporary(const struct cycle *c, uint64_t data)
+static uint64_t temporary_bytes(const struct cycle *c, uint64_t data)
 {
-    return least(data, c->spool.part) + least(data, STORE_DUE_BYTES + c->spool.part);
+    return min_u64(data, c->spool.part) + min_u64(data, STORE_DUE_BYTES + c->spool.part);
 }
 
 static bool has_space(const struct cycle *c, uint64_t data, uint64_t free_bytes)
 {
-    return data + temporary(c, data) + VOLUME_RESERVE <= free_bytes;
+    return data + temporary_bytes(c, data) + VOLUME_RESERVE <= free_bytes;
 }
 
 /* Returns RC_REFUSED if a backup to the VM's own volume would use the space reserved for VMs. */
 static int backup_check_space(struct cycle *c, struct err *e)
 {
     const struct mark_disks *d = &c->vm->disks;
-    uint64_t data = c->since == 0 ? marks_size(d) : marks_dirty(d, c->since), free_bytes;
+    uint64_t data = c->since == 0 ? marks_total_disk_size(d) : marks_dirty_bytes(d, c->since), free_bytes;
     char path[sizeof c->to->site->folder];
     struct stat target, spool;
     const char *dir;
@@ -486,7 +493,8 @@ static int backup_check_space(struct cycle *c, struct err *e)
     }
     free_bytes = spool_free_bytes(&c->spool);
     if (c->since == 0 && !has_space(c, data, free_bytes)) {
-        rc = cycle_count(c, &data, e); /* zeros and blocks that the backup already has need no space */
+        rc =
+            count_bytes_to_copy(c, &data, e); /* zeros and blocks that the backup already has need no space */
     }
     if (rc != RC_OK || has_space(c, data, free_bytes)) {
         return rc;
@@ -494,8 +502,8 @@ static int backup_check_space(struct cycle *c, struct err *e)
     (void)err_set(e, RC_REFUSED,
                   "not enough free space in '%.200s' (on the VM's own volume): the backup needs %s plus %s "
                   "of temporary files, but only %s are free, including %s reserved for running VMs",
-                  dir, size_text(data).text, size_text(temporary(c, data)).text, size_text(free_bytes).text,
-                  size_text(VOLUME_RESERVE).text);
+                  dir, size_text(data).text, size_text(temporary_bytes(c, data)).text,
+                  size_text(free_bytes).text, size_text(VOLUME_RESERVE).text);
     err_hint(e, "free some space, or use other storage: clusterctl vm backup %s --to DIRECTORY",
              c->to->vm->name);
     return RC_REFUSED;
@@ -507,7 +515,7 @@ static int backup_check_space(struct cycle *c, struct err *e)
  * rejects. */
 static int send_leftovers(struct cycle *c, struct err *e)
 {
-    int rc = cycle_send(c, false, e);
+    int rc = send_spooled_files(c, false, e);
 
     if (wire_is_down(rc) || rc == RC_BUSY || rc == RC_DENIED) {
         return rc;
@@ -519,7 +527,8 @@ static int send_leftovers(struct cycle *c, struct err *e)
 /* A resize needs a full comparison, because the new area of a device may not be zeros and is in no bitmap. */
 static bool has_resized(const struct cycle *c)
 {
-    return c->figures.disk_bytes != 0 && c->figures.disk_bytes != (int64_t)marks_size(&c->vm->disks);
+    return c->figures.disk_bytes != 0 &&
+           c->figures.disk_bytes != (int64_t)marks_total_disk_size(&c->vm->disks);
 }
 
 /*
@@ -532,24 +541,24 @@ static int find_changes(struct cycle *c, bool *copy, struct err *e)
     struct capture *k = &c->vm->capture;
     int rc = capture_clear(k, e);
 
-    rc = rc == RC_OK ? marks_look(k->qmp, k->disks, e) : rc;
+    rc = rc == RC_OK ? marks_query(k->qmp, k->disks, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
     c->number = c->there.newest > c->there.coming ? c->there.newest : c->there.coming;
     c->number = marks_newest(k->disks) > c->number ? marks_newest(k->disks) : c->number;
     c->base = c->since = c->there.newest;
-    rc = has_resized(c) ? RC_NOT_FOUND : marks_settle(k->qmp, k->disks, c->since, e);
+    rc = has_resized(c) ? RC_NOT_FOUND : marks_merge(k->qmp, k->disks, c->since, e);
     *copy = c->since == 0 || rc == RC_NOT_FOUND;
     if (rc == RC_NOT_FOUND) {
         c->since = 0;
-        rc = marks_settle(k->qmp, k->disks, 0, e);
+        rc = marks_merge(k->qmp, k->disks, 0, e);
     }
-    *copy = *copy || marks_dirty(k->disks, c->since) > c->large;
+    *copy = *copy || marks_dirty_bytes(k->disks, c->since) > c->large;
     return rc;
 }
 
-int cycle_turn(struct cycle *c, struct err *e)
+int cycle_run_opened(struct cycle *c, struct err *e)
 {
     bool copy = false, still;
     int rc = send_leftovers(c, e);
@@ -557,16 +566,16 @@ int cycle_turn(struct cycle *c, struct err *e)
     rc = rc == RC_OK ? find_changes(c, &copy, e) : rc;
     rc = rc == RC_OK && is_backup(c) ? backup_check_space(c, e) : rc;
     if (rc == RC_OK && copy) {
-        rc = cycle_copy(c, e);
+        rc = run_large_transfer(c, e);
     }
-    still = !copy && !will_stay(c) && marks_dirty(&c->vm->disks, c->since) == 0;
+    still = !copy && !should_freeze_guest(c) && marks_dirty_bytes(&c->vm->disks, c->since) == 0;
     rc = rc == RC_OK ? make_point(c, still, e) : rc;
     if (rc != RC_OK) {
         spool_close(&c->spool);
         spool_drop(&c->spool);
         return rc;
     }
-    return cycle_send(c, false, e);
+    return send_spooled_files(c, false, e);
 }
 
 /* Records for the operator how much data is waiting after a failed cycle. */
@@ -574,25 +583,25 @@ static void count_pending(struct cycle *c)
 {
     struct source *vm = c->vm;
 
-    c->figures.pending_bytes = (int64_t)spool_waits(&c->spool);
-    if (vm->xml != NULL && marks_look(&vm->qmp, &vm->disks, NULL) == RC_OK) {
-        c->figures.pending_bytes += (int64_t)marks_dirty(&vm->disks, 0);
+    c->figures.pending_bytes = (int64_t)spool_pending_bytes(&c->spool);
+    if (vm->xml != NULL && marks_query(&vm->qmp, &vm->disks, NULL) == RC_OK) {
+        c->figures.pending_bytes += (int64_t)marks_dirty_bytes(&vm->disks, 0);
     }
 }
 
 /* Sets the amount of unsent data to report, so that the replica site can state the data loss if this site
  * fails. */
-static void count_for_site(struct cycle *c)
+static void set_pending_for_report(struct cycle *c)
 {
     struct source *vm = c->vm;
 
-    if (marks_look(&vm->qmp, &vm->disks, NULL) == RC_OK && marks_newest(&vm->disks) != 0) {
-        c->to->pending = (int64_t)marks_dirty(&vm->disks, 0);
+    if (marks_query(&vm->qmp, &vm->disks, NULL) == RC_OK && marks_newest(&vm->disks) != 0) {
+        c->to->pending = (int64_t)marks_dirty_bytes(&vm->disks, 0);
     }
 }
 
 /* Reports that no data is pending, because a stopped VM writes nothing more. */
-static void say_all_is_there(struct cycle *c)
+static void report_nothing_pending(struct cycle *c)
 {
     c->to->pending = 0;
     (void)send_state(c->to, &c->there, NULL);
@@ -600,7 +609,7 @@ static void say_all_is_there(struct cycle *c)
 
 /* Returns the ID of the save that has paused the VM and is waiting for this cycle, or 0 if there is none
  * (H1). */
-static int64_t stands_still(struct cycle *c)
+static int64_t waiting_save_tag(struct cycle *c)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[4200];
@@ -615,7 +624,7 @@ static int64_t stands_still(struct cycle *c)
     return tag;
 }
 
-static int run(struct cycle *c, struct err *e)
+static int open_source_and_run(struct cycle *c, struct err *e)
 {
     const struct work_vm *vm = c->to->vm;
     const char *definition = c->to->definition; /* NULL if the VM is running */
@@ -637,7 +646,7 @@ static int run(struct cycle *c, struct err *e)
     c->vm->capture.precopy = c->to->precopy;
     c->vm->agent = c->vm->agent && !c->to->precopy; /* QEMU may pause the guest while it is frozen */
     if (!c->to->backup) {
-        count_for_site(c);
+        set_pending_for_report(c);
     }
     told = send_state(c->to, &c->there, e);
     c->news->proven_ms = c->there.proven_ms;
@@ -648,21 +657,21 @@ static int run(struct cycle *c, struct err *e)
         err_hint(e, "decide which site's copy of the VM to keep, and remove the other copy");
         return RC_REFUSED;
     }
-    still = stands_still(c);
+    still = waiting_save_tag(c);
     if (still != 0 && still == c->figures.still) {
         return err_set(e, RC_BUSY,
                        "nothing to replicate: the VM is still paused so that its memory can be saved, and "
                        "the other site already has all of its disk writes");
     }
-    rc = told == RC_OK ? cycle_turn(c, e) : told;
+    rc = told == RC_OK ? cycle_run_opened(c, e) : told;
     c->figures.still = rc == RC_OK && still != 0 ? still : c->figures.still;
     if (rc == RC_OK && definition != NULL) {
-        say_all_is_there(c);
+        report_nothing_pending(c);
     }
     return rc;
 }
 
-int cycle_run(struct sender *to, struct cycle_news *news, struct err *e)
+int cycle_run(struct sender *to, struct cycle_status *news, struct err *e)
 {
     struct cycle *c = calloc(1, sizeof *c);
     struct source vm = {.conn = NULL};
@@ -681,16 +690,16 @@ int cycle_run(struct sender *to, struct cycle_news *news, struct err *e)
     rc = spool_open(&c->spool, to->vm->folder, to->vm->uuid, e);
     if (rc == RC_OK) {
         c->spool.backup = to->backup;
-        figures_read(&c->figures, c->spool.folder, to->backup);
+        replica_stats_read(&c->figures, c->spool.folder, to->backup);
         news->point_ms = c->figures.point_ms;
-        rc = run(c, e);
+        rc = open_source_and_run(c, e);
         if (rc == RC_OK) {
-            figures_done(&c->figures, begin, realtime_ms(), c->bytes);
+            replica_stats_add_success(&c->figures, begin, realtime_ms(), c->bytes);
         } else {
-            figures_failed(&c->figures, realtime_ms(), to->vm->every_ms);
+            replica_stats_add_failure(&c->figures, realtime_ms(), to->vm->every_ms);
             count_pending(c);
         }
-        figures_write(&c->figures, c->spool.folder, to->backup);
+        replica_stats_write(&c->figures, c->spool.folder, to->backup);
     }
     firmware_disks_fini(&c->firmware);
     source_close(&vm);

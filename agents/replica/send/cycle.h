@@ -14,7 +14,7 @@
 #include "replica/send/send.h"
 
 /* A cycle's status, in memory shared with the scheduler, which reads it during and after the cycle. */
-struct cycle_news {
+struct cycle_status {
     bool may_copy;      /* set by the scheduler; if false, a full copy fails with RC_BUSY */
     bool copying;       /* a full copy is running: the first, or bitmaps were lost */
     uint64_t bytes, of; /* bytes read so far and in total, during a full copy */
@@ -30,6 +30,6 @@ struct cycle_news {
  * RC_NOT_FOUND if the VM is not running here; or an error from send.h or from this host. Calls to->alive()
  * on any progress, because a cycle that stalls for minutes is killed.
  */
-int cycle_run(struct sender *to, struct cycle_news *news, struct err *e);
+int cycle_run(struct sender *to, struct cycle_status *news, struct err *e);
 
 #endif

@@ -13,16 +13,16 @@
 
 struct cycle {
     struct sender *to;
-    struct cycle_news *news;
+    struct cycle_status *news;
     struct source *vm;
     struct spool spool;
     uint64_t large; /* CYCLE_LARGE */
-    struct figures figures;
-    struct sent there; /* the replica's state */
-    uint64_t base;     /* the replica's point, complete or not, that the next delta builds on */
-    uint64_t since;    /* the mark that records what the base lacks */
-    uint64_t number;   /* the last number used for a point or mark */
-    uint64_t bytes;    /* bytes sent */
+    struct replica_stats figures;
+    struct replica_state there; /* the replica's state */
+    uint64_t base;              /* the replica's point, complete or not, that the next delta builds on */
+    uint64_t since;             /* the mark that records what the base lacks */
+    uint64_t number;            /* the last number used for a point or mark */
+    uint64_t bytes;             /* bytes sent */
     struct delta_head head;
     struct firmware_disks firmware; /* listed after the other disks in the header */
     bool compare;                   /* skip blocks that match the replica's checksums in sum[] */
@@ -30,10 +30,10 @@ struct cycle {
     unsigned sum_disk;
     uint64_t sum_first;
     size_t sums;
-    uint64_t *counted; /* not NULL during cycle_count() */
+    uint64_t *counted; /* not NULL during count_bytes_to_copy() */
 };
 
 /* Runs the cycle for a VM whose source is already open. */
-int cycle_turn(struct cycle *c, struct err *e);
+int cycle_run_opened(struct cycle *c, struct err *e);
 
 #endif

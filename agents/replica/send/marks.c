@@ -49,7 +49,7 @@ static int find_disk(struct json_object *blocks, struct mark_disk *d, struct err
 }
 
 /* Parses a bitmap's name. Returns its disk and sets *number, or returns NULL if the bitmap is not ours. */
-static struct mark_disk *whose(struct mark_disks *d, const char *bitmap, uint64_t *number)
+static struct mark_disk *disk_of_bitmap(struct mark_disks *d, const char *bitmap, uint64_t *number)
 {
     char name[32];
     bool backup = strncmp(bitmap, PREFIX BACKUP, sizeof PREFIX BACKUP - 1) == 0;
@@ -73,7 +73,7 @@ static int add_marks(struct mark_disks *d, struct json_object *node, struct err 
     for (size_t i = 0; list != NULL && i < json_object_array_length(list); i++) {
         struct json_object *b = json_object_array_get_idx(list, i);
         uint64_t number;
-        struct mark_disk *disk = whose(d, qmp_text(b, "name"), &number);
+        struct mark_disk *disk = disk_of_bitmap(d, qmp_text(b, "name"), &number);
         struct mark *m;
 
         if (disk == NULL || (disk->read_only && json_object_get_boolean(qmp_member(b, "persistent")))) {
@@ -95,7 +95,7 @@ static int add_marks(struct mark_disks *d, struct json_object *node, struct err 
     return RC_OK;
 }
 
-int marks_look(const struct qmp *q, struct mark_disks *d, struct err *e)
+int marks_query(const struct qmp *q, struct mark_disks *d, struct err *e)
 {
     struct json_object *list;
     int rc = qmp_call(q, "query-block", NULL, &list, e);
@@ -128,7 +128,7 @@ uint64_t marks_newest(const struct mark_disks *d)
     return newest;
 }
 
-uint64_t marks_size(const struct mark_disks *d)
+uint64_t marks_total_disk_size(const struct mark_disks *d)
 {
     uint64_t sum = 0;
 
@@ -138,7 +138,7 @@ uint64_t marks_size(const struct mark_disks *d)
     return sum;
 }
 
-uint64_t marks_dirty(const struct mark_disks *d, uint64_t since)
+uint64_t marks_dirty_bytes(const struct mark_disks *d, uint64_t since)
 {
     uint64_t sum = 0;
 
@@ -152,7 +152,7 @@ uint64_t marks_dirty(const struct mark_disks *d, uint64_t since)
 
 /* ---- changing the bitmaps ---- */
 
-static struct json_object *bitmap(const char *node, uint64_t number, const struct mark_disk *disk)
+static struct json_object *bitmap_reference(const char *node, uint64_t number, const struct mark_disk *disk)
 {
     char name[80];
 
@@ -160,14 +160,14 @@ static struct json_object *bitmap(const char *node, uint64_t number, const struc
     return qmp_object("node:s name:s", node, name);
 }
 
-static void step(struct json_object *steps, const char *type, struct json_object *data)
+static void append_action(struct json_object *steps, const char *type, struct json_object *data)
 {
     append_json(steps, qmp_action(type, data));
 }
 
 /* Returns the disk's mark with this number. Returns NULL if it is missing, or if some later writes may be
  * unrecorded. */
-static const struct mark *whole_mark(const struct mark_disk *d, uint64_t number)
+static const struct mark *find_valid_mark(const struct mark_disk *d, uint64_t number)
 {
     const struct mark *found = NULL;
     bool counted = false;
@@ -187,7 +187,7 @@ static const struct mark *whole_mark(const struct mark_disk *d, uint64_t number)
 
 /* Appends an action that merges all later marks into `keep`. Includes the same mark's bitmaps in backing
  * files, because a snapshot starts a new top image with an empty bitmap. */
-static bool merge(const struct mark_disk *d, const struct mark *keep, struct json_object *steps)
+static bool add_merge_action(const struct mark_disk *d, const struct mark *keep, struct json_object *steps)
 {
     struct json_object *from = json_object_new_array();
     char name[80];
@@ -196,7 +196,7 @@ static bool merge(const struct mark_disk *d, const struct mark *keep, struct jso
         const struct mark *m = &d->mark[i];
 
         if (m != keep && m->number >= keep->number) {
-            append_json(from, bitmap(m->node, m->number, d));
+            append_json(from, bitmap_reference(m->node, m->number, d));
         }
     }
     if (json_object_array_length(from) == 0) {
@@ -204,26 +204,27 @@ static bool merge(const struct mark_disk *d, const struct mark *keep, struct jso
         return false;
     }
     mark_name(name, keep->number, d);
-    step(steps, "block-dirty-bitmap-merge", qmp_object("node:s target:s bitmaps:o", d->node, name, from));
+    append_action(steps, "block-dirty-bitmap-merge",
+                  qmp_object("node:s target:s bitmaps:o", d->node, name, from));
     return true;
 }
 
 /* Removes the other bitmaps from the top image. Backing files are read-only, so they keep theirs. */
-static void drop_others(const struct mark_disk *d, const struct mark *keep, struct json_object *steps)
+static void add_remove_actions(const struct mark_disk *d, const struct mark *keep, struct json_object *steps)
 {
     for (unsigned i = 0; i < d->marks; i++) {
         const struct mark *m = &d->mark[i];
 
         if (m != keep && strcmp(m->node, d->node) == 0) {
-            step(steps, "block-dirty-bitmap-remove", bitmap(m->node, m->number, d));
+            append_action(steps, "block-dirty-bitmap-remove", bitmap_reference(m->node, m->number, d));
         }
     }
 }
 
 /* Updates `d` without querying QEMU: only `keep` remains, and it is recording. */
-static void forget_others(struct mark_disk *d, uint64_t keep)
+static void keep_only_mark(struct mark_disk *d, uint64_t keep)
 {
-    const struct mark *m = keep > 0 ? whole_mark(d, keep) : NULL;
+    const struct mark *m = keep > 0 ? find_valid_mark(d, keep) : NULL;
 
     if (m != NULL) {
         d->mark[0] = *m;
@@ -232,7 +233,7 @@ static void forget_others(struct mark_disk *d, uint64_t keep)
     d->marks = m != NULL;
 }
 
-int marks_settle(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e)
+int marks_merge(const struct qmp *q, struct mark_disks *d, uint64_t keep, struct err *e)
 {
     struct json_object *steps = json_object_new_array();
     bool merged = false;
@@ -240,7 +241,7 @@ int marks_settle(const struct qmp *q, struct mark_disks *d, uint64_t keep, struc
 
     for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
         const struct mark_disk *disk = &d->disk[i];
-        const struct mark *m = keep > 0 ? whole_mark(disk, keep) : NULL;
+        const struct mark *m = keep > 0 ? find_valid_mark(disk, keep) : NULL;
 
         if (keep > 0 && m == NULL) {
             rc = err_set(e, RC_NOT_FOUND,
@@ -248,12 +249,12 @@ int marks_settle(const struct qmp *q, struct mark_disks *d, uint64_t keep, struc
                          " are unknown, because the dirty bitmap is missing or incomplete",
                          disk->name, keep);
         } else if (m != NULL) {
-            merged = merge(disk, m, steps) || merged;
+            merged = add_merge_action(disk, m, steps) || merged;
             if (!m->counts) {
-                step(steps, "block-dirty-bitmap-enable", bitmap(disk->node, keep, disk));
+                append_action(steps, "block-dirty-bitmap-enable", bitmap_reference(disk->node, keep, disk));
             }
         }
-        drop_others(disk, m, steps);
+        add_remove_actions(disk, m, steps);
     }
     if (rc != RC_OK || json_object_array_length(steps) == 0) {
         (void)json_object_put(steps);
@@ -261,16 +262,16 @@ int marks_settle(const struct qmp *q, struct mark_disks *d, uint64_t keep, struc
     }
     rc = qmp_call(q, "transaction", qmp_object("actions:o", steps), NULL, e);
     for (unsigned i = 0; i < d->disks && rc == RC_OK && !merged; i++) {
-        forget_others(&d->disk[i], keep);
+        keep_only_mark(&d->disk[i], keep);
     }
-    return rc == RC_OK && merged ? marks_look(q, d, e) : rc;
+    return rc == RC_OK && merged ? marks_query(q, d, e) : rc;
 }
 
-bool marks_are_settled(const struct mark_disks *d, uint64_t keep)
+bool marks_are_merged(const struct mark_disks *d, uint64_t keep)
 {
     for (unsigned i = 0; i < d->disks; i++) {
         const struct mark_disk *disk = &d->disk[i];
-        const struct mark *m = whole_mark(disk, keep);
+        const struct mark *m = find_valid_mark(disk, keep);
 
         /* Bitmaps in backing files remain, but their contents have been merged. */
         for (unsigned k = 0; k < disk->marks; k++) {
@@ -285,17 +286,18 @@ bool marks_are_settled(const struct mark_disks *d, uint64_t keep)
     return true;
 }
 
-void marks_steps(const struct mark_disks *d, uint64_t since, uint64_t number, struct json_object *steps)
+void marks_add_create_actions(const struct mark_disks *d, uint64_t since, uint64_t number,
+                              struct json_object *steps)
 {
     for (unsigned i = 0; i < d->disks; i++) {
         const struct mark_disk *disk = &d->disk[i];
-        struct json_object *new = bitmap(disk->node, number, disk);
+        struct json_object *new = bitmap_reference(disk->node, number, disk);
 
         put_json(new, "granularity", json_object_new_int(DELTA_BLOCK));
         put_bool(new, "persistent", disk->keeps);
-        step(steps, "block-dirty-bitmap-add", new);
+        append_action(steps, "block-dirty-bitmap-add", new);
         if (since > 0) {
-            step(steps, "block-dirty-bitmap-disable", bitmap(disk->node, since, disk));
+            append_action(steps, "block-dirty-bitmap-disable", bitmap_reference(disk->node, since, disk));
         }
     }
 }

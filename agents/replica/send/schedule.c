@@ -13,7 +13,7 @@
 #define LATE_CYCLES 3      /* a replica is behind if its newest point is this many cycles old */
 #define LATE_MS     60000  /* minimum age at which a replica counts as behind */
 
-const struct work_vm *schedule_vm(const struct work *w, const char *uuid)
+const struct work_vm *schedule_find_work_vm(const struct work *w, const char *uuid)
 {
     for (unsigned i = 0; i < w->vms; i++) {
         if (strcmp(w->vm[i].uuid, uuid) == 0) {
@@ -23,7 +23,7 @@ const struct work_vm *schedule_vm(const struct work *w, const char *uuid)
     return NULL;
 }
 
-struct turn *schedule_find(const struct schedule *s, const char *uuid)
+struct schedule_entry *schedule_find(const struct schedule *s, const char *uuid)
 {
     for (unsigned i = 0; i < s->turns; i++) {
         if (strcmp(s->turn[i].uuid, uuid) == 0) {
@@ -35,14 +35,14 @@ struct turn *schedule_find(const struct schedule *s, const char *uuid)
 
 int schedule_update(struct schedule *s, const struct work *w, int64_t now)
 {
-    struct turn *next = calloc(w->vms + s->turns + 1, sizeof *next);
+    struct schedule_entry *next = calloc(w->vms + s->turns + 1, sizeof *next);
     unsigned n = 0;
 
     if (next == NULL) {
         return RC_NO_MEMORY;
     }
     for (unsigned i = 0; i < w->vms; i++) {
-        const struct turn *known = schedule_find(s, w->vm[i].uuid);
+        const struct schedule_entry *known = schedule_find(s, w->vm[i].uuid);
 
         if (known != NULL) {
             next[n] = *known;
@@ -55,12 +55,13 @@ int schedule_update(struct schedule *s, const struct work *w, int64_t now)
             next[n].since = w->vm[i].paused ? now : known->since;
             next[n++].whole = known->whole && w->vm[i].off && w->vm[i].changed == known->changed;
         } else {
-            next[n] = (struct turn){.due = now, .since = now, .sync = w->vm[i].sync, .asked = w->vm[i].asked};
+            next[n] = (struct schedule_entry){
+                .due = now, .since = now, .sync = w->vm[i].sync, .asked = w->vm[i].asked};
             (void)snprintf(next[n++].uuid, sizeof next->uuid, "%s", w->vm[i].uuid);
         }
     }
     for (unsigned i = 0; i < s->turns; i++) {
-        if (s->turn[i].runs && schedule_vm(w, s->turn[i].uuid) == NULL) {
+        if (s->turn[i].runs && schedule_find_work_vm(w, s->turn[i].uuid) == NULL) {
             next[n++] = s->turn[i]; /* kept until its task has finished */
         }
     }
@@ -82,12 +83,12 @@ bool schedule_may_copy(const struct schedule *s)
     for (unsigned i = 0; i < s->turns; i++) {
         n += s->turn[i].runs && s->turn[i].copies;
     }
-    return n < SCHEDULE_AT_ONCE;
+    return n < SCHEDULE_PARALLEL;
 }
 
 /* During a failover, a stopped VM sends its last changes only while the replica site still requests it
  * (H1). */
-static bool may_send(const struct turn *t, const struct work_vm *vm)
+static bool may_send(const struct schedule_entry *t, const struct work_vm *vm)
 {
     if (vm->paused) {
         return false;
@@ -101,25 +102,25 @@ static bool may_send(const struct turn *t, const struct work_vm *vm)
     return vm->asked == 0 || (vm->wish != 0 && vm->off && t->wanted);
 }
 
-static bool is_due(const struct turn *t, const struct work *w, int64_t now)
+static bool is_due(const struct schedule_entry *t, const struct work *w, int64_t now)
 {
-    const struct work_vm *vm = schedule_vm(w, t->uuid);
+    const struct work_vm *vm = schedule_find_work_vm(w, t->uuid);
 
     return !t->runs && vm != NULL && may_send(t, vm) && (t->due <= now || vm->sync != t->sync);
 }
 
-bool schedule_asks(const struct turn *t, const struct work_vm *vm, int64_t now)
+bool schedule_is_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now)
 {
     return !t->runs && t->due <= now && (t->whole || (vm->asked != 0 && !may_send(t, vm)));
 }
 
-struct turn *schedule_next(const struct schedule *s, const struct work *w, int64_t now)
+struct schedule_entry *schedule_next(const struct schedule *s, const struct work *w, int64_t now)
 {
-    struct turn *next = NULL;
+    struct schedule_entry *next = NULL;
     unsigned running = 0;
 
     for (unsigned i = 0; i < s->turns; i++) {
-        struct turn *t = &s->turn[i];
+        struct schedule_entry *t = &s->turn[i];
 
         running += t->runs && !t->copies;
         if (is_due(t, w, now) && (next == NULL || t->due < next->due)) {
@@ -127,12 +128,12 @@ struct turn *schedule_next(const struct schedule *s, const struct work *w, int64
         }
     }
     if (next != NULL) {
-        next->rests = schedule_vm(w, next->uuid)->off;
+        next->rests = schedule_find_work_vm(w, next->uuid)->off;
     }
-    return running < SCHEDULE_AT_ONCE ? next : NULL;
+    return running < SCHEDULE_PARALLEL ? next : NULL;
 }
 
-static int64_t retry_ms(const struct turn *t, const struct work_vm *vm)
+static int64_t retry_ms(const struct schedule_entry *t, const struct work_vm *vm)
 {
     int64_t ms = RETRY_MS;
 
@@ -143,8 +144,8 @@ static int64_t retry_ms(const struct turn *t, const struct work_vm *vm)
     return ms < vm->every_ms ? ms : vm->every_ms;
 }
 
-void schedule_ended(struct turn *t, const struct work_vm *vm, int rc, const struct err *e, int64_t age_ms,
-                    int64_t begin, int64_t now)
+void schedule_cycle_done(struct schedule_entry *t, const struct work_vm *vm, int rc, const struct err *e,
+                         int64_t age_ms, int64_t begin, int64_t now)
 {
     t->runs = t->copies = t->wanted = false;
     t->safe = age_ms >= 0 ? now - age_ms : t->safe;
@@ -167,7 +168,8 @@ void schedule_ended(struct turn *t, const struct work_vm *vm, int rc, const stru
     }
 }
 
-void schedule_asked(struct turn *t, const struct work_vm *vm, int rc, const struct err *e, int64_t now)
+void schedule_query_done(struct schedule_entry *t, const struct work_vm *vm, int rc, const struct err *e,
+                         int64_t now)
 {
     t->runs = false;
     t->told = vm != NULL && vm->leaving;
@@ -177,18 +179,18 @@ void schedule_asked(struct turn *t, const struct work_vm *vm, int rc, const stru
 }
 
 /* True for an error that clears without an operator, such as a network failure or a busy VM. */
-static bool is_passing(int rc)
+static bool is_transient_error(int rc)
 {
     return rc == RC_UNREACHABLE || rc == RC_TIMED_OUT || rc == RC_BUSY || rc == RC_NOT_FOUND;
 }
 
-static void say(struct turn *t, const char *state, const char *text)
+static void set_health(struct schedule_entry *t, const char *state, const char *text)
 {
     (void)snprintf(t->state, sizeof t->state, "%s", state);
     (void)snprintf(t->text, sizeof t->text, "%s", text);
 }
 
-bool schedule_judge(struct turn *t, const struct work_vm *vm, int64_t now)
+bool schedule_update_health(struct schedule_entry *t, const struct work_vm *vm, int64_t now)
 {
     int64_t late = (int64_t)LATE_CYCLES * vm->every_ms, age = now - (t->safe != 0 ? t->safe : t->since);
 
@@ -197,19 +199,20 @@ bool schedule_judge(struct turn *t, const struct work_vm *vm, int64_t now)
         return false; /* the last report still applies */
     }
     if (vm->asked != 0 /* the VM cannot start (H2) */ ||
-        (!t->whole && t->failures > 0 && !is_passing(t->err.rc))) {
-        say(t, "failed", t->err.msg);
+        (!t->whole && t->failures > 0 && !is_transient_error(t->err.rc))) {
+        set_health(t, "failed", t->err.msg);
     } else if (t->whole) {
-        say(t, "ok", "the VM is stopped, and the replica has all its writes");
+        set_health(t, "ok", "the VM is stopped, and the replica has all its writes");
     } else if (t->copies) {
-        say(t, "copying", "");
+        set_health(t, "copying", "");
     } else if (age > late) {
-        say(t, "behind",
+        set_health(
+            t, "behind",
             t->err.msg[0] != '\0'
                 ? t->err.msg
                 : "sending the VM's disk changes takes too long for the configured replication interval");
     } else if (t->safe != 0 && t->failures == 0) {
-        say(t, t->unproven[0] != '\0' ? "unproven" : "ok", t->unproven);
+        set_health(t, t->unproven[0] != '\0' ? "unproven" : "ok", t->unproven);
     }
     return t->state[0] != '\0' &&
            (strcmp(t->state, t->told_state) != 0 || strcmp(t->text, t->told_text) != 0);

@@ -8,10 +8,10 @@
 #include "replica/send/cycle.h"
 #include "replica/protocol/work.h"
 
-#define SCHEDULE_AT_ONCE 4 /* parallel cycles; the same number of full copies may run besides */
+#define SCHEDULE_PARALLEL 4 /* parallel cycles; the same number of full copies may run besides */
 
 /* The scheduling state of one replicated VM that this node owns. Times are monotonic milliseconds. */
-struct turn {
+struct schedule_entry {
     char uuid[40];
     int64_t due, since;                  /* time of the next cycle; time when scheduling began */
     bool runs;                           /* a task for this VM is running */
@@ -34,7 +34,7 @@ struct turn {
 };
 
 struct schedule {
-    struct turn *turn; /* owned */
+    struct schedule_entry *turn; /* owned */
     unsigned turns;
 };
 
@@ -42,24 +42,25 @@ struct schedule {
 int schedule_update(struct schedule *s, const struct work *w, int64_t now);
 void schedule_fini(struct schedule *s);
 /* Returns the most overdue VM whose cycle may start now, or NULL. The caller must set its `runs`. */
-struct turn *schedule_next(const struct schedule *s, const struct work *w, int64_t now);
+struct schedule_entry *schedule_next(const struct schedule *s, const struct work *w, int64_t now);
 /* True if the replica site should now be asked whether it has taken the VM over (H1, H2). */
-bool schedule_asks(const struct turn *t, const struct work_vm *vm, int64_t now);
+bool schedule_is_query_due(const struct schedule_entry *t, const struct work_vm *vm, int64_t now);
 /* True if another full copy may start. */
 bool schedule_may_copy(const struct schedule *s);
-struct turn *schedule_find(const struct schedule *s, const char *uuid);
+struct schedule_entry *schedule_find(const struct schedule *s, const char *uuid);
 /*
  * Records the result `rc` of the cycle that started at `begin`. age_ms is the age of the replica's newest
  * point, or -1 if unknown.
  */
-void schedule_ended(struct turn *t, const struct work_vm *vm, int rc, const struct err *e, int64_t age_ms,
-                    int64_t begin, int64_t now);
+void schedule_cycle_done(struct schedule_entry *t, const struct work_vm *vm, int rc, const struct err *e,
+                         int64_t age_ms, int64_t begin, int64_t now);
 /* Records the result of asking the replica site whether it has taken the VM over (H2). The site is asked
  * when clusterd needs the answer, and periodically while the VM is stopped and runs no cycles. */
-void schedule_asked(struct turn *t, const struct work_vm *vm, int rc, const struct err *e, int64_t now);
+void schedule_query_done(struct schedule_entry *t, const struct work_vm *vm, int rc, const struct err *e,
+                         int64_t now);
 /* Updates the replica's health in t->state and t->text. Returns true if it must be reported to clusterd. */
-bool schedule_judge(struct turn *t, const struct work_vm *vm, int64_t now);
+bool schedule_update_health(struct schedule_entry *t, const struct work_vm *vm, int64_t now);
 
-const struct work_vm *schedule_vm(const struct work *w, const char *uuid);
+const struct work_vm *schedule_find_work_vm(const struct work *w, const char *uuid);
 
 #endif

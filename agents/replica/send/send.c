@@ -30,7 +30,7 @@ void send_end(struct sender *s)
     s->wire = NULL;
 }
 
-static void is_alive(const struct sender *s)
+static void signal_progress(const struct sender *s)
 {
     if (s->alive != NULL) {
         s->alive();
@@ -41,8 +41,8 @@ static void is_alive(const struct sender *s)
 
 /* Receives a reply of type `wanted`. Returns the peer's error code for an error reply, or RC_FAILED for
  * another type. */
-static int hear(struct sender *s, const char *wanted, struct json_object **answer, void *data, size_t *len,
-                struct err *e)
+static int receive_reply(struct sender *s, const char *wanted, struct json_object **answer, void *data,
+                         size_t *len, struct err *e)
 {
     int rc = wire_receive(s->wire, answer, data, len, WIRE_SILENT_MS, e);
 
@@ -50,7 +50,7 @@ static int hear(struct sender *s, const char *wanted, struct json_object **answe
         send_end(s);
         return rc;
     }
-    is_alive(s);
+    signal_progress(s);
     rc = message_error(*answer, e);
     if (rc == RC_OK && !message_is(*answer, wanted)) {
         rc = err_set(e, RC_FAILED, "protocol error: the other site replied '%.40s' instead of '%s'",
@@ -64,7 +64,7 @@ static int hear(struct sender *s, const char *wanted, struct json_object **answe
     return rc;
 }
 
-static int say_hello(struct sender *s, struct err *e)
+static int exchange_hello(struct sender *s, struct err *e)
 {
     struct json_object *m = message_new("hello");
     AUTO_JSON struct json_object *answer = NULL;
@@ -77,13 +77,13 @@ static int say_hello(struct sender *s, struct err *e)
         put_text(m, "secret", s->site->secret);
     }
     rc = wire_send(s->wire, m, NULL, e);
-    rc = rc == RC_OK ? hear(s, "welcome", &answer, NULL, NULL, e) : rc;
+    rc = rc == RC_OK ? receive_reply(s, "welcome", &answer, NULL, NULL, e) : rc;
     s->paired = s->paired || (rc == RC_OK && s->site->secret[0] != '\0');
     return rc;
 }
 
 /* Gets the site's n-th address. Returns false if it has fewer. */
-static bool address_of(const struct work_site *site, unsigned n, char out[256])
+static bool nth_site_address(const struct work_site *site, unsigned n, char out[256])
 {
     const char *p = site->addresses;
 
@@ -99,7 +99,7 @@ static int try_address(struct sender *s, const char *address, long ms, struct er
 {
     int rc = wire_connect(&s->wire, s->pki, address, s->site->peer, ms, e);
 
-    rc = rc == RC_OK ? say_hello(s, e) : rc;
+    rc = rc == RC_OK ? exchange_hello(s, e) : rc;
     if (rc != RC_OK) {
         send_end(s);
     }
@@ -110,13 +110,13 @@ static int try_address(struct sender *s, const char *address, long ms, struct er
  * Connects to any host of the site. A host may be down or lack the volume, so all addresses are tried,
  * starting at one derived from the VM's UUID. If all fail, the error lists every cause.
  */
-static int open_line(struct sender *s, struct err *e)
+static int connect_to_site(struct sender *s, struct err *e)
 {
     struct err all = {RC_UNREACHABLE, "", ""};
     unsigned n = 0, first = 0;
     char address[256];
 
-    while (s->site != NULL && address_of(s->site, n, address)) {
+    while (s->site != NULL && nth_site_address(s->site, n, address)) {
         n++;
     }
     if (s->site == NULL || s->site->peer[0] == '\0') {
@@ -133,7 +133,7 @@ static int open_line(struct sender *s, struct err *e)
         struct err one = ERR_INIT;
         int rc;
 
-        (void)address_of(s->site, (first + i) % n, address);
+        (void)nth_site_address(s->site, (first + i) % n, address);
         rc = try_address(s, address, CONNECT_MS / (long)n, &one);
         if (rc == RC_OK) {
             return RC_OK;
@@ -150,10 +150,10 @@ static int open_line(struct sender *s, struct err *e)
 
 int send_hello(struct sender *s, struct err *e)
 {
-    return s->wire != NULL ? RC_OK : open_line(s, e);
+    return s->wire != NULL ? RC_OK : connect_to_site(s, e);
 }
 
-static struct json_object *about(const struct sender *s, const char *type)
+static struct json_object *new_vm_request(const struct sender *s, const char *type)
 {
     struct json_object *m = message_new(type);
 
@@ -164,17 +164,17 @@ static struct json_object *about(const struct sender *s, const char *type)
 
 /* Sends the request `m`, taking ownership of it, and receives the reply. Reconnects once if an existing
  * connection has died. */
-static int ask(struct sender *s, struct json_object *m, const char *wanted, struct json_object **answer,
-               void *data, size_t *len, struct err *e)
+static int send_request(struct sender *s, struct json_object *m, const char *wanted,
+                        struct json_object **answer, void *data, size_t *len, struct err *e)
 {
     bool old = s->wire != NULL;
     int rc;
 
     *answer = NULL;
     for (int tries = 0; tries < 2; tries++) {
-        rc = s->wire != NULL ? RC_OK : open_line(s, e);
+        rc = s->wire != NULL ? RC_OK : connect_to_site(s, e);
         rc = rc == RC_OK ? wire_send(s->wire, json_object_get(m), NULL, e) : rc;
-        rc = rc == RC_OK ? hear(s, wanted, answer, data, len, e) : rc;
+        rc = rc == RC_OK ? receive_reply(s, wanted, answer, data, len, e) : rc;
         if (rc != RC_UNREACHABLE || !old) {
             break;
         }
@@ -185,9 +185,9 @@ static int ask(struct sender *s, struct json_object *m, const char *wanted, stru
     return rc;
 }
 
-int send_state(struct sender *s, struct sent *out, struct err *e)
+int send_state(struct sender *s, struct replica_state *out, struct err *e)
 {
-    struct json_object *question = about(s, "state");
+    struct json_object *question = new_vm_request(s, "state");
     AUTO_JSON struct json_object *m = NULL;
     int rc;
 
@@ -195,14 +195,14 @@ int send_state(struct sender *s, struct sent *out, struct err *e)
         message_put_number(question, "pending", (uint64_t)s->pending);
     }
     put_text(question, "address", s->vm->address);
-    rc = ask(s, question, "state", &m, NULL, NULL, e);
+    rc = send_request(s, question, "state", &m, NULL, NULL, e);
 
-    *out = (struct sent){.there = message_flag(m, "there"),
-                         .taken_over = message_flag(m, "taken_over"),
-                         .newest = message_number(m, "newest"),
-                         .coming = message_number(m, "coming"),
-                         .parts = (uint32_t)message_number(m, "parts"),
-                         .proven_ms = (int64_t)message_number(m, "proven")};
+    *out = (struct replica_state){.there = message_flag(m, "there"),
+                                  .taken_over = message_flag(m, "taken_over"),
+                                  .newest = message_number(m, "newest"),
+                                  .coming = message_number(m, "coming"),
+                                  .parts = (uint32_t)message_number(m, "parts"),
+                                  .proven_ms = (int64_t)message_number(m, "proven")};
     (void)snprintf(out->unproven, sizeof out->unproven, "%s", message_text(m, "unproven"));
     s->taken_over = out->taken_over;
     return rc;
@@ -210,25 +210,27 @@ int send_state(struct sender *s, struct sent *out, struct err *e)
 
 /* ---- planned failover ---- */
 
-int send_wishes(struct sender *s, struct wish out[WISHES_MAX], unsigned *n, struct err *e)
+int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_REQUESTS_MAX], unsigned *n,
+                       struct err *e)
 {
     AUTO_JSON struct json_object *m = NULL;
-    int rc = ask(s, message_new("wishes"), "wishes", &m, NULL, NULL, e), used = 0, memory = 0;
+    int rc = send_request(s, message_new("wishes"), "wishes", &m, NULL, NULL, e), used = 0, memory = 0;
     const char *list = message_text(m, "list");
 
     *n = 0;
-    while (rc == RC_OK && *n < WISHES_MAX &&
+    while (rc == RC_OK && *n < FAILOVER_REQUESTS_MAX &&
            sscanf(list, " %39s %" SCNu64 " %d%n", out[*n].uuid, &out[*n].number, &memory, &used) == 3) {
-        out[*n].memory = wish_memory_of(memory);
+        out[*n].memory = failover_method_from_int(memory);
         list += used;
         (*n)++;
     }
     return rc;
 }
 
-int send_gift(struct sender *s, const struct gift *g, enum given *said, struct err *e)
+int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *said,
+                         struct err *e)
 {
-    struct json_object *m = about(s, "give");
+    struct json_object *m = new_vm_request(s, "give");
     AUTO_JSON struct json_object *answer = NULL;
     int rc;
 
@@ -239,10 +241,10 @@ int send_gift(struct sender *s, const struct gift *g, enum given *said, struct e
     put_bool(m, "memory", g->memory);
     message_put_number(m, "still_ms", (uint64_t)g->still_ms);
     put_text(m, "text", g->text);
-    rc = ask(s, m, "given", &answer, NULL, NULL, e);
-    *said = message_flag(answer, "taken_over")   ? GIVEN_TAKEN
-            : message_flag(answer, "called_off") ? GIVEN_CALLED_OFF
-                                                 : GIVEN_OPEN;
+    rc = send_request(s, m, "given", &answer, NULL, NULL, e);
+    *said = message_flag(answer, "taken_over")   ? OUTCOME_TAKEN_OVER
+            : message_flag(answer, "called_off") ? OUTCOME_CANCELLED
+                                                 : OUTCOME_OPEN;
     return rc;
 }
 
@@ -258,10 +260,10 @@ static uint64_t read_u64(const uint8_t *p)
     return v;
 }
 
-static int ask_sums(struct sender *s, const char *disk, uint64_t first, size_t n, uint8_t *data,
-                    struct block_sum *out, struct err *e)
+static int request_sums(struct sender *s, const char *disk, uint64_t first, size_t n, uint8_t *data,
+                        struct block_sum *out, struct err *e)
 {
-    struct json_object *m = about(s, "sums");
+    struct json_object *m = new_vm_request(s, "sums");
     AUTO_JSON struct json_object *answer = NULL;
     size_t len = 0;
     int rc;
@@ -269,7 +271,7 @@ static int ask_sums(struct sender *s, const char *disk, uint64_t first, size_t n
     put_text(m, "disk", disk);
     message_put_number(m, "first", first);
     message_put_number(m, "count", n);
-    rc = ask(s, m, "sums", &answer, data, &len, e);
+    rc = send_request(s, m, "sums", &answer, data, &len, e);
     if (rc == RC_OK && len != 16 * n) {
         return err_set(e, RC_FAILED,
                        "protocol error: the other site sent %zu disk block checksums instead of %zu",
@@ -293,7 +295,7 @@ int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, stru
     while (rc == RC_OK && n > 0) {
         size_t some = n < SUMS_MAX ? n : SUMS_MAX;
 
-        rc = ask_sums(s, disk, first, some, data, out, e);
+        rc = request_sums(s, disk, first, some, data, out, e);
         first += some;
         out += some;
         n -= some;
@@ -315,7 +317,7 @@ struct stream {
 
 /* Applies the bandwidth limit for this time of day. If it has changed, pacing restarts from the current
  * offset. */
-static void take_limit(struct stream *t, const struct work_vm *vm, bool first)
+static void update_rate_limit(struct stream *t, const struct work_vm *vm, bool first)
 {
     time_t now = time(NULL);
     uint64_t limit = vm->limit;
@@ -332,7 +334,7 @@ static void take_limit(struct stream *t, const struct work_vm *vm, bool first)
 }
 
 /* Sleeps until the data sent so far is within the bandwidth limit. */
-static void pace(const struct stream *t)
+static void throttle_transfer(const struct stream *t)
 {
     struct timespec until = t->begin;
     uint64_t sent = t->at - t->from;
@@ -354,7 +356,7 @@ static size_t piece_size(const struct stream *t)
     return (size_t)(piece < t->size - t->at ? piece : t->size - t->at);
 }
 
-static int put_piece(struct sender *s, struct stream *t, uint8_t *data, struct err *e)
+static int send_piece(struct sender *s, struct stream *t, uint8_t *data, struct err *e)
 {
     struct json_object *m;
     ssize_t n = pread(t->fd, data, piece_size(t), (off_t)t->at);
@@ -373,8 +375,8 @@ static int put_piece(struct sender *s, struct stream *t, uint8_t *data, struct e
 
 /* Sends the rest of the file. Stops early if the other site sends a message, which means that it rejects
  * the data. */
-static int stream(struct sender *s, struct stream *t, void (*progress)(void *ctx, uint64_t bytes), void *ctx,
-                  struct err *e)
+static int stream_file(struct sender *s, struct stream *t, void (*progress)(void *ctx, uint64_t bytes),
+                       void *ctx, struct err *e)
 {
     uint8_t *data = malloc(PIECE_MAX);
     int rc = RC_OK;
@@ -382,12 +384,12 @@ static int stream(struct sender *s, struct stream *t, void (*progress)(void *ctx
     if (data == NULL) {
         return err_set(e, RC_NO_MEMORY, "out of memory");
     }
-    take_limit(t, s->vm, true);
-    while (rc == RC_OK && t->at < t->size && !wire_heard(s->wire)) {
-        take_limit(t, s->vm, false);
-        rc = put_piece(s, t, data, e);
-        pace(t);
-        is_alive(s);
+    update_rate_limit(t, s->vm, true);
+    while (rc == RC_OK && t->at < t->size && !wire_has_input(s->wire)) {
+        update_rate_limit(t, s->vm, false);
+        rc = send_piece(s, t, data, e);
+        throttle_transfer(t);
+        signal_progress(s);
         if (progress != NULL) {
             progress(ctx, t->at);
         }
@@ -406,7 +408,7 @@ static int send_file(struct sender *s, struct json_object *m, int fd, off_t size
     int rc;
 
     message_put_number(m, "size", t.size);
-    rc = ask(s, m, "from", &answer, NULL, NULL, e);
+    rc = send_request(s, m, "from", &answer, NULL, NULL, e);
     if (rc != RC_OK) {
         return rc;
     }
@@ -417,8 +419,8 @@ static int send_file(struct sender *s, struct json_object *m, int fd, off_t size
             e, RC_FAILED,
             "protocol error: the other site acknowledged more bytes than the transferred file contains");
     }
-    rc = stream(s, &t, progress, ctx, e);
-    rc = rc == RC_OK ? hear(s, "done", &answer, NULL, NULL, e) : rc;
+    rc = stream_file(s, &t, progress, ctx, e);
+    rc = rc == RC_OK ? receive_reply(s, "done", &answer, NULL, NULL, e) : rc;
     if (rc == RC_OK) {
         json_object_put(answer);
     } else {
@@ -430,7 +432,7 @@ static int send_file(struct sender *s, struct json_object *m, int fd, off_t size
 int send_delta(struct sender *s, int fd, const struct delta_head *head,
                void (*progress)(void *ctx, uint64_t bytes), void *ctx, struct err *e)
 {
-    struct json_object *m = about(s, "offer");
+    struct json_object *m = new_vm_request(s, "offer");
 
     message_put_number(m, "point", head->point);
     message_put_number(m, "base", head->base);
@@ -444,7 +446,7 @@ int send_delta(struct sender *s, int fd, const struct delta_head *head,
 
 int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct err *e)
 {
-    struct json_object *m = about(s, "memory");
+    struct json_object *m = new_vm_request(s, "memory");
 
     message_put_number(m, "wish", wish);
     put_text(m, "sum", sum);
@@ -453,21 +455,21 @@ int send_memory(struct sender *s, int fd, uint64_t wish, const char *sum, struct
 
 int send_memory_part(struct sender *s, int fd, uint64_t wish, uint64_t bytes, struct err *e)
 {
-    struct json_object *m = about(s, "memory-part");
+    struct json_object *m = new_vm_request(s, "memory-part");
 
     message_put_number(m, "wish", wish);
     return send_file(s, m, fd, (off_t)bytes, NULL, NULL, e);
 }
 
-int send_come(struct sender *s, const char *networks, bool dry, bool live, void (*say)(const char *text),
-              struct err *e)
+int send_migration_request(struct sender *s, const char *networks, bool dry, bool live,
+                           void (*say)(const char *text), struct err *e)
 {
-    struct json_object *m = about(s, live ? "come-live" : "come"), *answer = NULL;
+    struct json_object *m = new_vm_request(s, live ? "come-live" : "come"), *answer = NULL;
     int rc;
 
     put_text(m, "networks", networks);
     put_bool(m, "dry", dry);
-    rc = ask(s, m, "said", &answer, NULL, NULL, e);
+    rc = send_request(s, m, "said", &answer, NULL, NULL, e);
     if (rc == RC_USAGE && live) {
         rc = err_set(e, RC_REFUSED, "the clusterd version at site '%s' does not support --live", s->vm->site);
         err_hint(e, "upgrade that site, or omit --live");
@@ -478,7 +480,7 @@ int send_come(struct sender *s, const char *networks, bool dry, bool live, void 
         }
         json_object_put(answer);
         answer = NULL;
-        rc = hear(s, "said", &answer, NULL, NULL, e);
+        rc = receive_reply(s, "said", &answer, NULL, NULL, e);
     }
     json_object_put(answer);
     return rc;

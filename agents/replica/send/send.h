@@ -31,7 +31,7 @@ struct sender {
     const struct daemon *daemon; /* the replicator's link to clusterd; NULL in a backup */
 };
 
-struct sent { /* the replica's state; the fields are as in struct store */
+struct replica_state { /* the replica's state; the fields are as in struct store */
     bool there, taken_over;
     uint64_t newest, coming;
     uint32_t parts;
@@ -44,7 +44,7 @@ void send_begin(struct sender *s, const struct work *work, const struct work_vm 
 void send_end(struct sender *s);
 
 /* The primary site's report on a failover request (H1). */
-struct gift {
+struct failover_report {
     uint64_t wish;
     bool whole;       /* all writes are sent, and this site will not start the VM again */
     bool refused;     /* the VM stays at this site */
@@ -53,7 +53,7 @@ struct gift {
     int64_t still_ms; /* how long the VM has been paused */
     const char *text; /* for the operator: the progress, or the reason for refusing */
 };
-enum given { GIVEN_OPEN, GIVEN_TAKEN, GIVEN_CALLED_OFF };
+enum failover_outcome { OUTCOME_OPEN, OUTCOME_TAKEN_OVER, OUTCOME_CANCELLED };
 
 /*
  * Gets the replica's state. Like all requests below, returns one of:
@@ -62,12 +62,14 @@ enum given { GIVEN_OPEN, GIVEN_TAKEN, GIVEN_CALLED_OFF };
  * - RC_DENIED: the other site does not accept this cluster;
  * - RC_REFUSED: the other site rejected the request, and e has the reason.
  */
-int send_state(struct sender *s, struct sent *out, struct err *e);
+int send_state(struct sender *s, struct replica_state *out, struct err *e);
 /* Polls for failover requests. The other site replies immediately if there are any, and otherwise after a
  * delay. */
-int send_wishes(struct sender *s, struct wish out[WISHES_MAX], unsigned *n, struct err *e);
+int send_failover_poll(struct sender *s, struct failover_request out[FAILOVER_REQUESTS_MAX], unsigned *n,
+                       struct err *e);
 /* Reports on a failover request, and gets its state in *said. May be called repeatedly. */
-int send_gift(struct sender *s, const struct gift *g, enum given *said, struct err *e);
+int send_failover_report(struct sender *s, const struct failover_report *g, enum failover_outcome *said,
+                         struct err *e);
 /* Only opens the connection, which pairs the sites. */
 int send_hello(struct sender *s, struct err *e);
 /*
@@ -86,8 +88,8 @@ int send_memory_part(struct sender *s, int fd, uint64_t wish, uint64_t bytes, st
  * "OLD=NEW,…" or "". With `dry`, the site only checks the migration. say() receives the command's output.
  * Returns RC_OK once the VM runs at that site. Closing the connection cancels the migration.
  */
-int send_come(struct sender *s, const char *networks, bool dry, bool live, void (*say)(const char *text),
-              struct err *e);
+int send_migration_request(struct sender *s, const char *networks, bool dry, bool live,
+                           void (*say)(const char *text), struct err *e);
 /* Runs store_sums() at the other site. `n` is not limited. */
 int send_sums(struct sender *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
               struct err *e);

@@ -34,7 +34,7 @@
 
 /* ---- the VM's disks ---- */
 
-static bool is_wanted(const char *only, const char *target)
+static bool is_disk_selected(const char *only, const char *target)
 {
     size_t n = strlen(target);
 
@@ -65,7 +65,7 @@ int source_check_passthrough(const struct source *s, const char *only, struct er
     for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
-        if (disk->below > 0 || !disk->writable || !is_wanted(only, disk->target)) {
+        if (disk->below > 0 || !disk->writable || !is_disk_selected(only, disk->target)) {
             continue;
         }
         if (disk->shareable) {
@@ -108,7 +108,7 @@ static int add_disk(struct source *s, const struct domain_disk *disk, struct err
     return RC_OK;
 }
 
-static bool is_agent(const xmlNode *channel)
+static bool is_connected_agent(const xmlNode *channel)
 {
     const xmlNode *target = xml_child(channel, "target", true);
     xmlChar *name = target != NULL ? xmlGetNoNsProp(target, X("name")) : NULL;
@@ -125,14 +125,15 @@ static bool has_agent(const struct domain *d)
     const xmlNode *devices = xml_child(xmlDocGetRootElement(d->tree), "devices", true);
 
     for (const xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
-        if (n->type == XML_ELEMENT_NODE && xmlStrcmp(n->name, X("channel")) == 0 && is_agent(n)) {
+        if (n->type == XML_ELEMENT_NODE && xmlStrcmp(n->name, X("channel")) == 0 && is_connected_agent(n)) {
             return true;
         }
     }
     return false;
 }
 
-/* With `offline`, the domain is the helper from make_domain(), which opens some writable disks read-only. */
+/* With `offline`, the domain is the helper from make_helper_domain_xml(), which opens some writable disks
+ * read-only. */
 static int read_disks(struct source *s, const char *only, bool offline, struct err *e)
 {
     AUTO_FREE char *live = virDomainGetXMLDesc(s->dom, 0);
@@ -143,7 +144,7 @@ static int read_disks(struct source *s, const char *only, bool offline, struct e
     for (size_t i = 0; i < d.n_disks && rc == RC_OK; i++) {
         const struct domain_disk *disk = &d.disks[i];
 
-        if (is_guest_disk(disk) && (disk->writable || offline) && is_wanted(only, disk->target)) {
+        if (is_guest_disk(disk) && (disk->writable || offline) && is_disk_selected(only, disk->target)) {
             rc = add_disk(s, disk, e);
         }
     }
@@ -165,7 +166,7 @@ static int read_definition(struct source *s, struct err *e)
     int rc = xml != NULL ? domain_load(xml, strlen(xml), "the domain's XML", &d, e)
                          : err_set(e, RC_FAILED, "cannot get the domain XML from libvirt: %s", virt_why());
 
-    if (rc == RC_OK && firmware_disconnect(&d)) {
+    if (rc == RC_OK && firmware_undo_external_tpm(&d)) {
         rc = domain_renew(&d);
     }
     s->xml = rc == RC_OK ? strdup(d.xml) : NULL;
@@ -180,7 +181,7 @@ static int read_definition(struct source *s, struct err *e)
 
 /* Reads the user and group from the QEMU process itself, because a host may use a different user for each
  * VM. */
-static int find_user(struct source *s, struct err *e)
+static int find_qemu_user(struct source *s, struct err *e)
 {
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
     char path[300], process[64];
@@ -201,7 +202,7 @@ static int find_user(struct source *s, struct err *e)
 }
 
 /* Creates the directory for the NBD socket. QEMU creates the socket, so its user must own the directory. */
-static int make_folder(struct source *s, const char *uuid, struct err *e)
+static int make_socket_dir(struct source *s, const char *uuid, struct err *e)
 {
     char folder[100];
     int rc;
@@ -239,8 +240,8 @@ static int open_domain(struct source *s, const char *uuid, const char *only, con
     s->capture.leaving = leaving;
     rc = read_disks(s, only, s->offline != NULL, e);
     rc = rc == RC_OK ? read_definition(s, e) : rc;
-    rc = rc == RC_OK ? find_user(s, e) : rc;
-    return rc == RC_OK ? make_folder(s, uuid, e) : rc;
+    rc = rc == RC_OK ? find_qemu_user(s, e) : rc;
+    return rc == RC_OK ? make_socket_dir(s, uuid, e) : rc;
 }
 
 int source_open(struct source *s, const char *uuid, const char *only, const char *folder, bool leaving,
@@ -347,7 +348,7 @@ static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
         xmlNode *n = xml_child(copy, gone[i], true);
 
         if (n != NULL) {
-            xml_drop(n);
+            xml_remove_element(n);
         }
     }
     if (copy != NULL && !is_file(disk) && disk->format[0] != '\0' && strcmp(disk->format, "raw") != 0) {
@@ -360,7 +361,7 @@ static void copy_disk_element(xmlNode *devices, const struct domain_disk *disk)
 
 /* Returns the XML of a helper domain that has only the VM's disks. The caller owns it; NULL if out of
  * memory. */
-static char *make_domain(const struct domain *d)
+static char *make_helper_domain_xml(const struct domain *d)
 {
     xmlDoc *doc = xmlNewDoc(X("1.0"));
     xmlNode *root = xmlNewNode(NULL, X("domain")), *os, *type, *devices;
@@ -431,7 +432,7 @@ int source_open_offline(struct source *s, const char *definition, const char *on
     int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
 
     memset(s, 0, sizeof *s);
-    if (rc == RC_OK && ((xml = make_domain(&d)) == NULL || (offline = mark_images(&d)) == NULL)) {
+    if (rc == RC_OK && ((xml = make_helper_domain_xml(&d)) == NULL || (offline = mark_images(&d)) == NULL)) {
         rc = err_set(e, RC_NO_MEMORY, "out of memory");
     }
     rc = rc == RC_OK ? virt_open("qemu:///system", false, &conn, e) : rc;
@@ -477,7 +478,7 @@ enum { SAID_FD = 3, UNTIL_FD };
 
 /* Closes all but the two pipes. This process can outlive the cycle, so it must not keep the cycle's locks
  * and pipes open. */
-static bool keep_only(int said, int until)
+static bool close_other_fds(int said, int until)
 {
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
     int fds[] = {null, null, null, said, until};
@@ -495,7 +496,7 @@ static bool keep_only(int said, int until)
 }
 
 /* Connects each time, because libvirtd may have restarted. */
-static bool thaw(const char *uuid)
+static bool thaw_guest(const char *uuid)
 {
     virConnectPtr conn;
     virDomainPtr dom;
@@ -516,7 +517,7 @@ static void thaw_until_thawed(const char *uuid)
 {
     long until = ocf_now_ms() + THAW_MS, pause_ms = 500;
 
-    while (!thaw(uuid) && qemu_find(uuid) != 0 && ocf_now_ms() < until) {
+    while (!thaw_guest(uuid) && qemu_find(uuid) != 0 && ocf_now_ms() < until) {
         ocf_sleep_ms(pause_ms);
         pause_ms = pause_ms * 2 < PAUSE_MAX_MS ? pause_ms * 2 : PAUSE_MAX_MS;
     }
@@ -533,7 +534,7 @@ static void freeze_and_thaw(const char *uuid, int said, int until)
     (void)setsid();
     (void)signal(SIGTERM, SIG_IGN);
     (void)signal(SIGPIPE, SIG_IGN);
-    if (!keep_only(said, until) || lock_take(LOCKS, uuid, LOCK_MS, NULL) < 0 ||
+    if (!close_other_fds(said, until) || lock_take(LOCKS, uuid, LOCK_MS, NULL) < 0 ||
         virt_open("qemu:///system", false, &conn, NULL) != RC_OK || virt_find(conn, uuid, &dom) != 1) {
         _exit(1);
     }

@@ -44,7 +44,7 @@ int spool_open(struct spool *s, const char *volume, const char *uuid, struct err
 
 /* ---- writing ---- */
 
-static void path_of(const struct spool *s, uint64_t point, uint32_t part, char out[4200])
+static void spool_file_path(const struct spool *s, uint64_t point, uint32_t part, char out[4200])
 {
     (void)snprintf(out, 4200, "%s/%s%" PRIu64 ".%" PRIu32 ".delta", s->folder, s->backup ? BACKUP : "", point,
                    part);
@@ -86,7 +86,7 @@ uint64_t spool_free_bytes(const struct spool *s)
 
 /* Limits the size of the next part by the free space. The spool shares a volume with VMs, which pause when
  * it is full. */
-static int fit_part(struct spool *s, struct err *e)
+static int limit_part_size(struct spool *s, struct err *e)
 {
     uint64_t free_bytes = spool_free_bytes(s);
 
@@ -107,7 +107,7 @@ static int open_file(struct spool *s, struct err *e)
     char path[4200];
     int rc;
 
-    path_of(s, s->head.point, s->head.part, path);
+    spool_file_path(s, s->head.point, s->head.part, path);
     s->fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (s->fd < 0) {
         return err_set(e, RC_IO, "cannot create '%s': %s", path, strerror(errno));
@@ -140,7 +140,7 @@ int spool_put(struct spool *s, unsigned disk, uint64_t offset, const void *data,
     int rc = spool_is_full(s) ? close_file(s, false, e) : RC_OK;
 
     if (rc == RC_OK && s->out == NULL) {
-        rc = fit_part(s, e);
+        rc = limit_part_size(s, e);
         rc = rc == RC_OK ? open_file(s, e) : rc;
     }
     if (rc != RC_OK) {
@@ -183,34 +183,34 @@ static void each_file(const struct spool *s,
     }
 }
 
-struct first {
+struct oldest_file {
     uint64_t point;
     uint32_t part;
     bool found;
 };
 
-static void find_first(void *ctx, const char *path, uint64_t point, uint32_t part)
+static void track_oldest_file(void *ctx, const char *path, uint64_t point, uint32_t part)
 {
-    struct first *f = ctx;
+    struct oldest_file *f = ctx;
 
     (void)path;
     if (!f->found || point < f->point || (point == f->point && part < f->part)) {
-        *f = (struct first){point, part, true};
+        *f = (struct oldest_file){point, part, true};
     }
 }
 
 int spool_next(const struct spool *s, struct delta_head *head, int *fd, struct err *e)
 {
-    struct first f = {0, 0, false};
+    struct oldest_file f = {0, 0, false};
     struct delta_reader *r;
     char path[4200];
     int rc;
 
-    each_file(s, find_first, &f);
+    each_file(s, track_oldest_file, &f);
     if (!f.found) {
         return RC_NOT_FOUND;
     }
-    path_of(s, f.point, f.part, path);
+    spool_file_path(s, f.point, f.part, path);
     *fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (*fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
@@ -223,11 +223,11 @@ int spool_next(const struct spool *s, struct delta_head *head, int *fd, struct e
     return rc;
 }
 
-void spool_sent(const struct spool *s, const struct delta_head *head)
+void spool_remove_sent(const struct spool *s, const struct delta_head *head)
 {
     char path[4200];
 
-    path_of(s, head->point, head->part, path);
+    spool_file_path(s, head->point, head->part, path);
     (void)unlink(path);
 }
 
@@ -253,7 +253,7 @@ static void count_file(void *ctx, const char *path, uint64_t point, uint32_t par
     *(uint64_t *)ctx += stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
-uint64_t spool_waits(const struct spool *s)
+uint64_t spool_pending_bytes(const struct spool *s)
 {
     uint64_t bytes = 0;
 

@@ -44,10 +44,10 @@ int spool_finish(struct spool *s, bool last, struct err *e);
  * without setting e, if the spool is empty. */
 int spool_next(const struct spool *s, struct delta_head *head, int *fd, struct err *e);
 /* Deletes a file that the other site has stored. */
-void spool_sent(const struct spool *s, const struct delta_head *head);
+void spool_remove_sent(const struct spool *s, const struct delta_head *head);
 /* Deletes all spooled files. */
 void spool_drop(const struct spool *s);
 /* Returns the total size of the spooled files. */
-uint64_t spool_waits(const struct spool *s);
+uint64_t spool_pending_bytes(const struct spool *s);
 
 #endif

@@ -24,14 +24,14 @@ int tasks_begin(struct tasks *t, struct err *e)
 
 struct task *tasks_new(struct tasks *t, enum task_kind kind)
 {
-    unsigned lines = 0;
+    unsigned connections = 0;
     struct task *unused = NULL;
 
     for (unsigned i = 0; i < TASKS_MAX; i++) {
-        lines += t->task[i].kind == TASK_LINE;
+        connections += t->task[i].kind == TASK_CONNECTION;
         unused = t->task[i].kind == TASK_NONE ? &t->task[i] : unused;
     }
-    if (unused == NULL || (kind == TASK_LINE && lines >= TASKS_LINES)) {
+    if (unused == NULL || (kind == TASK_CONNECTION && connections >= TASKS_CONNECTIONS)) {
         return NULL;
     }
     memset(unused, 0, sizeof *unused);
@@ -78,7 +78,7 @@ int tasks_run(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx,
     return RC_OK;
 }
 
-struct task *tasks_ended(struct tasks *t)
+struct task *tasks_next_finished(struct tasks *t)
 {
     int status;
     pid_t pid = waitpid(-1, &status, WNOHANG);

@@ -11,11 +11,11 @@
 
 #include "replica/send/cycle.h"
 
-#define TASKS_MAX     160
-#define TASKS_LINES   128 /* maximum tasks for incoming connections */
-#define TASK_SILENT_S 600 /* a task without progress for this long is killed */
+#define TASKS_MAX         160
+#define TASKS_CONNECTIONS 128 /* maximum tasks for incoming connections */
+#define TASK_SILENT_S     600 /* a task without progress for this long is killed */
 
-enum task_kind { TASK_NONE, TASK_LINE, TASK_CYCLE, TASK_ASK, TASK_GREET, TASK_HEAR, TASK_PROVE };
+enum task_kind { TASK_NONE, TASK_CONNECTION, TASK_CYCLE, TASK_ASK, TASK_GREET, TASK_HEAR, TASK_PROVE };
 
 /* A task's state, in memory shared with its process. */
 struct task {
@@ -25,9 +25,9 @@ struct task {
     char site[NAME_SIZE];           /* the task's site */
     int64_t begin;
     int rc;
-    struct cycle_news news; /* of a cycle */
-    bool paired;            /* the other site has accepted our secret */
-    uint64_t asked;         /* number of the takeover query; taken_over is its answer (H2) */
+    struct cycle_status news; /* of a cycle */
+    bool paired;              /* the other site has accepted our secret */
+    uint64_t asked;           /* number of the takeover query; taken_over is its answer (H2) */
     bool taken_over;
     bool open; /* the failover request is still pending (H1) */
 };
@@ -43,7 +43,7 @@ struct task *tasks_new(struct tasks *t, enum task_kind kind);
  * task. */
 int tasks_run(struct task *t, int (*work)(struct task *t, void *ctx), void *ctx, struct err *e);
 /* Returns a task that has finished, or NULL. The caller frees it by setting kind to TASK_NONE. */
-struct task *tasks_ended(struct tasks *t);
+struct task *tasks_next_finished(struct tasks *t);
 /* Signals progress from within a task (see struct sender). Without that, the task is killed after
  * TASK_SILENT_S. */
 void task_alive(void);

@@ -28,7 +28,7 @@ static void rename_network(xmlNode *card, struct json_object *networks)
 }
 
 /* Keeps a test copy's interface away from the production networks (H3). */
-static void isolate(xmlNode *card, const char *network)
+static void isolate_nic(xmlNode *card, const char *network)
 {
     xmlNode *source = xml_child(card, "source", true), *link = xml_child(card, "link", true);
 
@@ -38,13 +38,13 @@ static void isolate(xmlNode *card, const char *network)
         return;
     }
     if (source != NULL) {
-        xml_drop(source);
+        xml_remove_element(source);
     }
     (void)xmlSetProp(card, X("type"), X("network"));
     (void)xmlSetProp(xmlNewChild(card, NULL, X("source"), NULL), X("network"), X(network));
 }
 
-static void adapt_cards(xmlNode *devices, struct json_object *networks, bool test, const char *network)
+static void adapt_nics(xmlNode *devices, struct json_object *networks, bool test, const char *network)
 {
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
         if (n->type != XML_ELEMENT_NODE || strcmp((const char *)n->name, "interface") != 0) {
@@ -52,12 +52,12 @@ static void adapt_cards(xmlNode *devices, struct json_object *networks, bool tes
         }
         rename_network(n, networks);
         if (test) {
-            isolate(n, network);
+            isolate_nic(n, network);
         }
     }
 }
 
-char *adapt_text(xmlDoc *doc, struct err *err)
+char *adapt_serialize(xmlDoc *doc, struct err *err)
 {
     xmlBuffer *text = xmlBufferCreate();
     char *out = NULL;
@@ -78,20 +78,20 @@ static void drop_uuid(xmlNode *root)
     xmlNode *uuid = xml_child(root, "uuid", true);
 
     if (uuid != NULL) {
-        xml_drop(uuid);
+        xml_remove_element(uuid);
     }
 }
 
-static bool is_called(const xmlNode *n, const char *name)
+static bool is_element_named(const xmlNode *n, const char *name)
 {
     return n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, name) == 0;
 }
 
 /* Redirects file-backed serial ports to a pty, because two VMs on one host cannot write to the same file. */
-static void free_consoles(xmlNode *devices)
+static void detach_console_files(xmlNode *devices)
 {
     for (xmlNode *n = devices != NULL ? devices->children : NULL; n != NULL; n = n->next) {
-        bool is_port = is_called(n, "serial") || is_called(n, "console");
+        bool is_port = is_element_named(n, "serial") || is_element_named(n, "console");
         xmlNode *source = is_port ? xml_child(n, "source", true) : NULL;
         xmlNode *log = is_port ? xml_child(n, "log", true) : NULL;
         xmlChar *type = is_port ? xmlGetNoNsProp(n, X("type")) : NULL;
@@ -99,11 +99,11 @@ static void free_consoles(xmlNode *devices)
         if (type != NULL && strcmp((const char *)type, "file") == 0) {
             (void)xmlSetProp(n, X("type"), X("pty"));
             if (source != NULL) {
-                xml_drop(source);
+                xml_remove_element(source);
             }
         }
         if (log != NULL) {
-            xml_drop(log);
+            xml_remove_element(log);
         }
         xmlFree(type);
     }
@@ -120,12 +120,12 @@ char *adapt_definition(const char *xml, struct json_object *networks, bool test,
         xmlFreeDoc(doc);
         return NULL;
     }
-    adapt_cards(xml_child(root, "devices", true), networks, test, network);
+    adapt_nics(xml_child(root, "devices", true), networks, test, network);
     if (test) {
-        free_consoles(xml_child(root, "devices", true));
+        detach_console_files(xml_child(root, "devices", true));
         drop_uuid(root);
     }
-    out = adapt_text(doc, err);
+    out = adapt_serialize(doc, err);
     xmlFreeDoc(doc);
     return out;
 }
@@ -133,7 +133,7 @@ char *adapt_definition(const char *xml, struct json_object *networks, bool test,
 /* ---- a copy for a boot test ---- */
 
 /* Turns the interface into a disconnected one that needs no host network. */
-static void unplug(xmlNode *card)
+static void disconnect_nic(xmlNode *card)
 {
     static const char *const gone[] = {"source", "link", "vlan", "mtu"};
 
@@ -141,14 +141,14 @@ static void unplug(xmlNode *card)
         xmlNode *child = xml_child(card, gone[i], true);
 
         if (child != NULL) {
-            xml_drop(child);
+            xml_remove_element(child);
         }
     }
     (void)xmlSetProp(card, X("type"), X("user"));
     (void)xmlSetProp(xmlNewChild(card, NULL, X("link"), NULL), X("state"), X("down"));
 }
 
-char *adapt_for_proof(const char *xml, const char *console, struct err *err)
+char *adapt_for_boot_test(const char *xml, const char *console, struct err *err)
 {
     xmlDoc *doc = xml_read(xml, strlen(xml), "the VM's definition", err);
     xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL,
@@ -163,17 +163,17 @@ char *adapt_for_proof(const char *xml, const char *console, struct err *err)
     }
     for (xmlNode *n = devices->children, *next; n != NULL; n = next) {
         next = n->next;
-        if (is_called(n, "serial") || is_called(n, "console")) {
-            xml_drop(n);
-        } else if (is_called(n, "interface")) {
-            unplug(n);
+        if (is_element_named(n, "serial") || is_element_named(n, "console")) {
+            xml_remove_element(n);
+        } else if (is_element_named(n, "interface")) {
+            disconnect_nic(n);
         }
     }
     serial = xmlNewChild(devices, NULL, X("serial"), NULL);
     (void)xmlSetProp(serial, X("type"), X("file"));
     (void)xmlSetProp(xmlNewChild(serial, NULL, X("source"), NULL), X("path"), X(console));
     drop_uuid(root);
-    out = adapt_text(doc, err);
+    out = adapt_serialize(doc, err);
     xmlFreeDoc(doc);
     return out;
 }
@@ -188,25 +188,25 @@ char *adapt_for_proof(const char *xml, const char *console, struct err *err)
  * is added.
  */
 
-typedef const char *const words;
+typedef const char *const word_list;
 
-static words of_domain[] = {
+static word_list of_domain[] = {
     "name",        "uuid",      "genid",     "title",   "description", "metadata", "memory", "currentMemory",
     "maxMemory",   "vcpu",      "iothreads", "sysinfo", "os",          "features", "cpu",    "clock",
     "on_poweroff", "on_reboot", "on_crash",  "pm",      "devices",     NULL};
-static words of_os[] = {"type",  "boot",   "bootmenu", "bios",    "smbios", "firmware", "loader",
-                        "nvram", "kernel", "initrd",   "cmdline", "dtb",    NULL};
-static words of_disk[] = {"driver", "target",  "boot",    "serial",   "wwn",      "vendor", "product",
-                          "alias",  "address", "blockio", "geometry", "readonly", NULL};
-static words of_card[] = {"mac", "source", "model",  "link",  "boot", "address",
-                          "mtu", "vlan",   "driver", "alias", NULL};
-static words of_port[] = {"target", "address", "alias", NULL};
-static words of_screen[] = {NULL};
-static words of_tpm[] = {"backend", "address", "alias", NULL};
-static words of_plain[] = {"model",   "driver", "target", "address", "alias",        "master",
-                           "backend", "rate",   "cid",    "stats",   "acceleration", NULL};
+static word_list of_os[] = {"type",  "boot",   "bootmenu", "bios",    "smbios", "firmware", "loader",
+                            "nvram", "kernel", "initrd",   "cmdline", "dtb",    NULL};
+static word_list of_disk[] = {"driver", "target",  "boot",    "serial",   "wwn",      "vendor", "product",
+                              "alias",  "address", "blockio", "geometry", "readonly", NULL};
+static word_list of_card[] = {"mac", "source", "model",  "link",  "boot", "address",
+                              "mtu", "vlan",   "driver", "alias", NULL};
+static word_list of_port[] = {"target", "address", "alias", NULL};
+static word_list of_screen[] = {NULL};
+static word_list of_tpm[] = {"backend", "address", "alias", NULL};
+static word_list of_plain[] = {"model",   "driver", "target", "address", "alias",        "master",
+                               "backend", "rate",   "cid",    "stats",   "acceleration", NULL};
 
-static bool is_one_of(const char *word, words *list)
+static bool is_one_of(const char *word, word_list *list)
 {
     while (*list != NULL && strcmp(word, *list) != 0) {
         list++;
@@ -215,18 +215,18 @@ static bool is_one_of(const char *word, words *list)
 }
 
 /* Removes all children that are not in `list`. Also removes namespaced extensions, such as QEMU arguments. */
-static void keep_only(xmlNode *parent, words *list)
+static void keep_allowed_children(xmlNode *parent, word_list *list)
 {
     for (xmlNode *n = parent->children, *next; n != NULL; n = next) {
         next = n->next;
         if (n->type != XML_TEXT_NODE &&
             (n->type != XML_ELEMENT_NODE || n->ns != NULL || !is_one_of((const char *)n->name, list))) {
-            xml_drop(n);
+            xml_remove_element(n);
         }
     }
 }
 
-static void attribute(const xmlNode *n, const char *name, char out[128])
+static void get_attribute(const xmlNode *n, const char *name, char out[128])
 {
     xmlChar *value = n != NULL ? xmlGetNoNsProp(n, X(name)) : NULL;
     size_t len = value != NULL ? strlen((const char *)value) : 0;
@@ -236,11 +236,11 @@ static void attribute(const xmlNode *n, const char *name, char out[128])
     xmlFree(value);
 }
 
-static bool has_value(const xmlNode *n, const char *name, words *list)
+static bool attribute_is_one_of(const xmlNode *n, const char *name, word_list *list)
 {
     char value[128];
 
-    attribute(n, name, value);
+    get_attribute(n, name, value);
     return is_one_of(value, list);
 }
 
@@ -252,25 +252,25 @@ static bool is_from_package(const char *path)
     return strncmp(path, "/usr/share/", strlen("/usr/share/")) == 0 && strstr(path, "..") == NULL;
 }
 
-static void judge_os(xmlNode *os)
+static void sanitize_os(xmlNode *os)
 {
-    static words files[] = {"loader", "kernel", "initrd", "dtb", NULL};
+    static word_list files[] = {"loader", "kernel", "initrd", "dtb", NULL};
     xmlNode *nvram = xml_child(os, "nvram", true);
     char template[128];
 
-    keep_only(os, of_os);
-    for (words *f = files; *f != NULL; f++) {
+    keep_allowed_children(os, of_os);
+    for (word_list *f = files; *f != NULL; f++) {
         xmlNode *n = xml_child(os, *f, true);
         xmlChar *path = n != NULL ? xmlNodeGetContent(n) : NULL;
 
         if (path != NULL && path[0] != '\0' && !is_from_package((const char *)path)) {
-            xml_drop(n);
+            xml_remove_element(n);
         }
         xmlFree(path);
     }
-    attribute(nvram, "template", template);
+    get_attribute(nvram, "template", template);
     if (nvram != NULL) { /* the path refers to a file at the source site */
-        xml_drop(nvram);
+        xml_remove_element(nvram);
     }
     if (is_from_package(template)) {
         (void)xmlSetProp(xmlNewChild(os, NULL, X("nvram"), NULL), X("template"), X(template));
@@ -279,14 +279,14 @@ static void judge_os(xmlNode *os)
 
 /* ---- devices; each function returns false if the device must be removed ---- */
 
-static bool judge_disk(xmlNode *n, const struct placed_disk *disk, unsigned disks)
+static bool sanitize_disk(xmlNode *n, const struct placed_disk *disk, unsigned disks)
 {
     xmlNode *driver, *source;
     char target[128];
 
-    attribute(xml_child(n, "target", true), "dev", target);
-    if (has_value(n, "device", (words[]){"cdrom", "floppy", NULL})) {
-        keep_only(n, of_disk); /* leaves an empty drive */
+    get_attribute(xml_child(n, "target", true), "dev", target);
+    if (attribute_is_one_of(n, "device", (word_list[]){"cdrom", "floppy", NULL})) {
+        keep_allowed_children(n, of_disk); /* leaves an empty drive */
         xml_drop_child(n, "driver");
         (void)xmlSetProp(n, X("type"), X("file"));
         return true;
@@ -295,7 +295,7 @@ static bool judge_disk(xmlNode *n, const struct placed_disk *disk, unsigned disk
         if (strcmp(disk[i].name, target) != 0) {
             continue;
         }
-        keep_only(n, of_disk);
+        keep_allowed_children(n, of_disk);
         (void)xmlSetProp(n, X("type"), X("file"));
         (void)xmlSetProp(n, X("device"), X("disk"));
         driver = xml_child(n, "driver", true);
@@ -309,115 +309,115 @@ static bool judge_disk(xmlNode *n, const struct placed_disk *disk, unsigned disk
     return false;
 }
 
-static bool judge_card(xmlNode *n)
+static bool sanitize_nic(xmlNode *n)
 {
-    keep_only(n, of_card);
-    return has_value(n, "type", (words[]){"network", "bridge", "direct", "user", NULL});
+    keep_allowed_children(n, of_card);
+    return attribute_is_one_of(n, "type", (word_list[]){"network", "bridge", "direct", "user", NULL});
 }
 
-static bool judge_port(xmlNode *n)
+static bool sanitize_char_device(xmlNode *n)
 {
     bool channel = strcmp((const char *)n->name, "channel") == 0;
 
-    keep_only(n, of_port);
+    keep_allowed_children(n, of_port);
     if (channel) { /* libvirt chooses the socket's path */
-        return has_value(n, "type", (words[]){"unix", "spicevmc", NULL});
+        return attribute_is_one_of(n, "type", (word_list[]){"unix", "spicevmc", NULL});
     }
     (void)xmlSetProp(n, X("type"), X("pty"));
     (void)xmlUnsetProp(n, X("tty"));
     return true;
 }
 
-static bool judge_screen(xmlNode *n)
+static bool sanitize_graphics(xmlNode *n)
 {
-    static words gone[] = {"listen", "port", "tlsPort", "websocket", "socket", "display", "xauth", NULL};
+    static word_list gone[] = {"listen", "port", "tlsPort", "websocket", "socket", "display", "xauth", NULL};
 
-    keep_only(n, of_screen);
-    for (words *a = gone; *a != NULL; a++) {
+    keep_allowed_children(n, of_screen);
+    for (word_list *a = gone; *a != NULL; a++) {
         (void)xmlUnsetProp(n, X(*a));
     }
     (void)xmlSetProp(n, X("autoport"), X("yes"));
-    return has_value(n, "type", (words[]){"vnc", "spice", NULL});
+    return attribute_is_one_of(n, "type", (word_list[]){"vnc", "spice", NULL});
 }
 
-static bool judge_tpm(xmlNode *n)
+static bool sanitize_tpm(xmlNode *n)
 {
     xmlNode *backend = xml_child(n, "backend", true);
 
-    keep_only(n, of_tpm);
+    keep_allowed_children(n, of_tpm);
     if (backend != NULL) {
-        keep_only(backend, (words[]){NULL});
+        keep_allowed_children(backend, (word_list[]){NULL});
     }
-    return has_value(backend, "type", (words[]){"emulator", NULL});
+    return attribute_is_one_of(backend, "type", (word_list[]){"emulator", NULL});
 }
 
-static bool judge_rng(xmlNode *n)
+static bool sanitize_rng(xmlNode *n)
 {
     xmlNode *backend = xml_child(n, "backend", true);
     xmlChar *from = backend != NULL ? xmlNodeGetContent(backend) : NULL;
     bool fine = from != NULL &&
-                is_one_of((const char *)from, (words[]){"", "/dev/urandom", "/dev/random", NULL}) &&
-                has_value(backend, "model", (words[]){"random", "builtin", NULL});
+                is_one_of((const char *)from, (word_list[]){"", "/dev/urandom", "/dev/random", NULL}) &&
+                attribute_is_one_of(backend, "model", (word_list[]){"random", "builtin", NULL});
 
-    keep_only(n, of_plain);
+    keep_allowed_children(n, of_plain);
     xmlFree(from);
     return fine;
 }
 
-static bool judge_plain(xmlNode *n)
+static bool sanitize_simple_device(xmlNode *n)
 {
-    static words known[] = {"controller", "video", "sound", "memballoon", "watchdog",
-                            "panic",      "iommu", "hub",   "vsock",      NULL};
+    static word_list known[] = {"controller", "video", "sound", "memballoon", "watchdog",
+                                "panic",      "iommu", "hub",   "vsock",      NULL};
 
     if (strcmp((const char *)n->name, "input") == 0 &&
-        !has_value(n, "type", (words[]){"tablet", "mouse", "keyboard", NULL})) {
+        !attribute_is_one_of(n, "type", (word_list[]){"tablet", "mouse", "keyboard", NULL})) {
         return false;
     }
-    keep_only(n, of_plain);
+    keep_allowed_children(n, of_plain);
     return is_one_of((const char *)n->name, known) || strcmp((const char *)n->name, "input") == 0;
 }
 
-static bool judge_device(xmlNode *n, const struct placed_disk *disk, unsigned disks)
+static bool sanitize_device(xmlNode *n, const struct placed_disk *disk, unsigned disks)
 {
     const char *kind = (const char *)n->name;
 
-    return strcmp(kind, "disk") == 0                                          ? judge_disk(n, disk, disks)
-           : strcmp(kind, "interface") == 0                                   ? judge_card(n)
-           : strcmp(kind, "graphics") == 0                                    ? judge_screen(n)
-           : strcmp(kind, "tpm") == 0                                         ? judge_tpm(n)
-           : strcmp(kind, "rng") == 0                                         ? judge_rng(n)
-           : is_one_of(kind, (words[]){"serial", "console", "channel", NULL}) ? judge_port(n)
-                                                                              : judge_plain(n);
+    return strcmp(kind, "disk") == 0        ? sanitize_disk(n, disk, disks)
+           : strcmp(kind, "interface") == 0 ? sanitize_nic(n)
+           : strcmp(kind, "graphics") == 0  ? sanitize_graphics(n)
+           : strcmp(kind, "tpm") == 0       ? sanitize_tpm(n)
+           : strcmp(kind, "rng") == 0       ? sanitize_rng(n)
+           : is_one_of(kind, (word_list[]){"serial", "console", "channel", NULL}) ? sanitize_char_device(n)
+                                                                                  : sanitize_simple_device(n);
 }
 
 /* ---- the whole domain ---- */
 
-static void judge(xmlNode *domain, const struct placed_disk *disk, unsigned disks)
+static void sanitize_domain(xmlNode *domain, const struct placed_disk *disk, unsigned disks)
 {
     xmlNode *os, *devices, *sysinfo;
 
-    keep_only(domain, of_domain);
+    keep_allowed_children(domain, of_domain);
     (void)xmlUnsetProp(domain, X("id")); /* the runtime ID from the other site */
     os = xml_child(domain, "os", true);
     devices = xml_child(domain, "devices", true);
     sysinfo = xml_child(domain, "sysinfo", true);
     if (os != NULL) {
-        judge_os(os);
+        sanitize_os(os);
     }
-    if (sysinfo != NULL && !has_value(sysinfo, "type", (words[]){"smbios", NULL})) {
-        xml_drop(sysinfo); /* other types can name files */
+    if (sysinfo != NULL && !attribute_is_one_of(sysinfo, "type", (word_list[]){"smbios", NULL})) {
+        xml_remove_element(sysinfo); /* other types can name files */
     }
     for (xmlNode *n = devices != NULL ? devices->children : NULL, *next; n != NULL; n = next) {
         next = n->next;
         if (n->type != XML_TEXT_NODE &&
-            (n->type != XML_ELEMENT_NODE || n->ns != NULL || !judge_device(n, disk, disks))) {
-            xml_drop(n);
+            (n->type != XML_ELEMENT_NODE || n->ns != NULL || !sanitize_device(n, disk, disks))) {
+            xml_remove_element(n);
         }
     }
 }
 
-int store_definition(const char *xml, const struct placed_disk *disk, unsigned disks, char **out,
-                     struct err *e)
+int store_sanitize_definition(const char *xml, const struct placed_disk *disk, unsigned disks, char **out,
+                              struct err *e)
 {
     xmlDoc *doc = xml != NULL ? xml_read(xml, strlen(xml), "the definition from the other site", e) : NULL;
     xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL;
@@ -432,7 +432,7 @@ int store_definition(const char *xml, const struct placed_disk *disk, unsigned d
     } else if (root == NULL || strcmp((const char *)root->name, "domain") != 0) {
         rc = err_set(e, RC_BAD_INPUT, "the other site sent something that is not a domain XML");
     } else {
-        judge(root, disk, disks);
+        sanitize_domain(root, disk, disks);
         if (text != NULL && xmlNodeDump(text, doc, root, 0, 0) >= 0) {
             *out = strdup((const char *)xmlBufferContent(text));
         }

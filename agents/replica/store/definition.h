@@ -19,10 +19,10 @@ char *adapt_definition(const char *xml, struct json_object *networks, bool test,
  * Like adapt_definition(), for a boot test. The interfaces are disconnected and need none of this site's
  * networks. The first serial port writes to the file `console`.
  */
-char *adapt_for_proof(const char *xml, const char *console, struct err *err);
+char *adapt_for_boot_test(const char *xml, const char *console, struct err *err);
 
 struct _xmlDoc;
 /* Serializes a modified definition. The caller owns the result. */
-char *adapt_text(struct _xmlDoc *doc, struct err *err);
+char *adapt_serialize(struct _xmlDoc *doc, struct err *err);
 
 #endif

@@ -40,7 +40,7 @@ const char *firmware_disk_file(const char *name)
 
 /* ---- reading the state files ---- */
 
-static int add(struct firmware_disks *f, const char *name, const char *path, struct err *e)
+static int add_firmware_file(struct firmware_disks *f, const char *name, const char *path, struct err *e)
 {
     static const uint8_t zeros[DELTA_BLOCK];
     CLEANUP(buf_fini) struct buf file = BUF_INIT;
@@ -62,12 +62,12 @@ static int add_tpm(struct firmware_disks *f, const struct domain *d, struct err 
     char folder[FIRMWARE_PATH_SIZE], path[FIRMWARE_PATH_SIZE + 32];
     bool is2;
 
-    if (firmware_tpm(d) == NULL || !firmware_state(d, folder)) {
+    if (firmware_tpm(d) == NULL || !firmware_tpm_state_path(d, folder)) {
         return RC_OK;
     }
     is2 = firmware_is_tpm2(firmware_tpm(d));
     (void)snprintf(path, sizeof path, "%s/%s", folder, is2 ? "tpm2-00.permall" : "tpm-00.permall");
-    return add(f, is2 ? "tpm2" : "tpm1", path, e);
+    return add_firmware_file(f, is2 ? "tpm2" : "tpm1", path, e);
 }
 
 int firmware_disks_read(struct firmware_disks *f, const char *definition, struct err *e)
@@ -76,8 +76,8 @@ int firmware_disks_read(struct firmware_disks *f, const char *definition, struct
     int rc = domain_load(definition, strlen(definition), "the VM's definition", &d, e);
 
     memset(f, 0, sizeof *f);
-    if (rc == RC_OK && firmware_variables(&d)[0] == '/') {
-        rc = add(f, "uefi", firmware_variables(&d), e);
+    if (rc == RC_OK && firmware_variables_path(&d)[0] == '/') {
+        rc = add_firmware_file(f, "uefi", firmware_variables_path(&d), e);
     }
     return rc == RC_OK ? add_tpm(f, &d, e) : rc;
 }
@@ -93,7 +93,7 @@ void firmware_disks_fini(struct firmware_disks *f)
 /* ---- writing the state files ---- */
 
 /* Reads the whole firmware disk. Validates its length field, because the disk may come from another site. */
-static int read_disk(struct disk *d, uint8_t **data, uint64_t *len, struct err *e)
+static int read_firmware_disk(struct disk *d, uint8_t **data, uint64_t *len, struct err *e)
 {
     uint64_t size = disk_size(d);
     int rc = RC_OK;
@@ -126,7 +126,7 @@ static int firmware_disk_unpack(const char *image, const char *path, struct err 
     uint64_t len = 0;
     int rc = disk_open(&d, image, false, e);
 
-    rc = rc == RC_OK ? read_disk(d, &data, &len, e) : rc;
+    rc = rc == RC_OK ? read_firmware_disk(d, &data, &len, e) : rc;
     (void)disk_close(d, NULL);
     rc = rc == RC_OK ? files_replace(path, data + LENGTH, len, MODE, e) : rc;
     free(data);
@@ -144,7 +144,7 @@ static int firmware_disk_unpack(const char *image, const char *path, struct err 
     "start.\n"
 
 /* Renames an outdated file to NAME.old, as the agents do. */
-static void set_aside(const char *folder, const char *name)
+static void rename_to_old(const char *folder, const char *name)
 {
     char path[PATH], old[PATH + 4];
 
@@ -154,7 +154,7 @@ static void set_aside(const char *folder, const char *name)
 }
 
 /* Allows the agents to create the firmware files that were not replicated (agents/vm/firmware.h). */
-static int allow_new(const char *folder, struct err *e)
+static int allow_new_firmware_files(const char *folder, struct err *e)
 {
     char path[PATH];
 
@@ -162,14 +162,14 @@ static int allow_new(const char *folder, struct err *e)
     return files_replace(path, NEW, sizeof NEW - 1, 0644, e);
 }
 
-int store_firmware(const struct placed_disk *disk, unsigned disks, const struct domain *d,
-                   const char *volume_dir, struct err *e)
+int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const struct domain *d,
+                           const char *volume_dir, struct err *e)
 {
     char folder[FIRMWARE_PATH_SIZE], path[PATH];
     unsigned wanted = firmware_has_variables(d) + (firmware_tpm(d) != NULL), found = 0;
     int rc = RC_OK;
 
-    if (wanted == 0 || !firmware_new_folder(d, d->name, d->uuid, volume_dir, folder)) {
+    if (wanted == 0 || !firmware_choose_dir(d, d->name, d->uuid, volume_dir, folder)) {
         return RC_OK;
     }
     for (unsigned i = 0; i < disks && rc == RC_OK; i++) {
@@ -181,14 +181,14 @@ int store_firmware(const struct placed_disk *disk, unsigned disks, const struct 
         (void)snprintf(path, sizeof path, "%s/tpm", folder);
         rc = files_mkdirs(folder, 0711, e);
         rc = rc == RC_OK && strncmp(file, "tpm/", 4) == 0 ? files_mkdirs(path, 0700, e) : rc;
-        set_aside(folder, file);
+        rename_to_old(folder, file);
         (void)snprintf(path, sizeof path, "%s/%s", folder, file);
         rc = rc == RC_OK ? firmware_disk_unpack(disk[i].path, path, e) : rc;
         found++;
     }
     if (rc == RC_OK && found > 0) {
-        set_aside(folder, "snapshots"); /* they belong to the VM's former disks */
-        rc = found < wanted ? allow_new(folder, e) : files_sync_folder(folder, e);
+        rename_to_old(folder, "snapshots"); /* they belong to the VM's former disks */
+        rc = found < wanted ? allow_new_firmware_files(folder, e) : files_sync_folder(folder, e);
     }
     return rc;
 }
@@ -196,7 +196,7 @@ int store_firmware(const struct placed_disk *disk, unsigned disks, const struct 
 /* ---- test copies ---- */
 
 /* Deletes the files in a directory, then the directory if it is empty. Does not recurse. */
-static void delete_folder(const char *folder)
+static void delete_directory(const char *folder)
 {
     AUTO_CLOSEDIR DIR *d = opendir(folder);
     const struct dirent *f;
@@ -217,10 +217,10 @@ void copy_firmware_delete(struct json_object *disks)
     for (size_t i = 0; i < n; i++) {
         const char *path = text_at(disks, i);
 
-        if (path != NULL && firmware_folder(path, folder)) {
+        if (path != NULL && firmware_dir_from_path(path, folder)) {
             (void)snprintf(tpm, sizeof tpm, "%s" FIRMWARE_TPM, folder);
-            delete_folder(tpm);
-            delete_folder(folder);
+            delete_directory(tpm);
+            delete_directory(folder);
         }
     }
 }

@@ -27,7 +27,7 @@
 #define HOUR_MS     3600000
 #define BUSY_MS     2000
 
-void store_site(const char *folder, char out[STORE_PATH])
+void store_site_dir(const char *folder, char out[STORE_PATH])
 {
     const char *end = strrchr(folder, '/');
 
@@ -36,7 +36,7 @@ void store_site(const char *folder, char out[STORE_PATH])
 
 void store_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
 {
-    int n = snprintf(out, STORE_PATH, "%s/", s->folder); /* always fits: place() limits the length */
+    int n = snprintf(out, STORE_PATH, "%s/", s->folder); /* always fits: init_from_path() limits the length */
     va_list ap;
 
     va_start(ap, fmt);
@@ -44,17 +44,17 @@ void store_path(const struct store *s, char out[STORE_PATH], const char *fmt, ..
     va_end(ap);
 }
 
-void store_image(const struct store *s, const struct layer_disk *d, char out[STORE_PATH])
+void store_image_path(const struct store *s, const struct layer_disk *d, char out[STORE_PATH])
 {
     store_path(s, out, "%s.%u.qcow2", d->name, d->image);
 }
 
-bool store_keeps(int64_t before_ms, int64_t time_ms)
+bool store_is_first_of_hour(int64_t before_ms, int64_t time_ms)
 {
     return before_ms / HOUR_MS != time_ms / HOUR_MS; /* != also works if the clock was set back */
 }
 
-int store_writable(const struct store *s, struct err *e)
+int store_check_writable(const struct store *s, struct err *e)
 {
     if (s->lock < 0) {
         return err_set(e, RC_REFUSED, "cannot change the replica, because it was opened read-only");
@@ -75,7 +75,7 @@ int store_writable(const struct store *s, struct err *e)
 
 /* ---- points ---- */
 
-struct layer *store_unfinished(const struct store *s)
+struct layer *store_unfinished_layer(const struct store *s)
 {
     struct layer *top = s->has->layers > 0 ? s->has->layer[s->has->layers - 1] : NULL;
 
@@ -116,10 +116,10 @@ static void add_point(struct store *s, const struct store_point *p)
     s->point[s->points++] = *p;
 }
 
-void store_count(struct store *s)
+void store_update_points(struct store *s)
 {
-    const struct store_has *h = s->has;
-    const struct layer *newest = store_layer(s, 0), *unfinished = store_unfinished(s);
+    const struct store_index *h = s->has;
+    const struct layer *newest = store_layer(s, 0), *unfinished = store_unfinished_layer(s);
     struct store_point last = newest != NULL ? newest->at : (struct store_point){.point = 0};
 
     s->points = 0;
@@ -131,7 +131,7 @@ void store_count(struct store *s)
         }
     }
     for (unsigned i = 0; i < h->waitings; i++) {
-        const struct waiting *w = &h->waiting[i];
+        const struct pending_delta *w = &h->waiting[i];
 
         if (w->last && last.kept) {
             add_point(s, &last);
@@ -152,16 +152,16 @@ void store_count(struct store *s)
 
 /* ---- pending deltas ---- */
 
-static bool is_applied(const struct store *s, const struct waiting *w)
+static bool is_applied(const struct store *s, const struct pending_delta *w)
 {
-    const struct layer *newest = store_layer(s, 0), *unfinished = store_unfinished(s);
+    const struct layer *newest = store_layer(s, 0), *unfinished = store_unfinished_layer(s);
 
     return (newest != NULL && w->point <= newest->at.point) ||
            (unfinished != NULL && (w->point < unfinished->coming ||
                                    (w->point == unfinished->coming && w->part < unfinished->parts)));
 }
 
-static bool read_head(const struct store *s, const char *name, struct waiting *w)
+static bool read_head(const struct store *s, const char *name, struct pending_delta *w)
 {
     static struct delta_head head;
     AUTO_DELTA struct delta_reader *r = NULL;
@@ -181,17 +181,17 @@ static bool read_head(const struct store *s, const char *name, struct waiting *w
     return sound;
 }
 
-static int in_order(const void *a, const void *b)
+static int compare_pending_deltas(const void *a, const void *b)
 {
-    const struct waiting *x = a, *y = b;
+    const struct pending_delta *x = a, *y = b;
 
     return x->point != y->point ? (x->point > y->point) - (x->point < y->point)
                                 : (x->part > y->part) - (x->part < y->part);
 }
 
-static int list_waiting(struct store *s, struct err *e)
+static int list_pending_deltas(struct store *s, struct err *e)
 {
-    struct store_has *h = s->has;
+    struct store_index *h = s->has;
     AUTO_CLOSEDIR DIR *d = opendir(s->folder);
     const struct dirent *f;
 
@@ -199,7 +199,7 @@ static int list_waiting(struct store *s, struct err *e)
         return err_set(e, RC_IO, "cannot read '%s': %s", s->folder, strerror(errno));
     }
     while ((f = readdir(d)) != NULL && h->waitings < STORE_WAITING_MAX) {
-        struct waiting w = {.point = 0};
+        struct pending_delta w = {.point = 0};
         int end = 0;
 
         if (sscanf(f->d_name, "%" SCNu64 ".%" SCNu32 ".%" SCNu64 ".delta%n", &w.point, &w.part, &w.bytes,
@@ -208,7 +208,7 @@ static int list_waiting(struct store *s, struct err *e)
             h->waiting[h->waitings++] = w;
         }
     }
-    qsort(h->waiting, h->waitings, sizeof *h->waiting, in_order);
+    qsort(h->waiting, h->waitings, sizeof *h->waiting, compare_pending_deltas);
     return RC_OK;
 }
 
@@ -221,10 +221,10 @@ static bool has_image(const struct layer *l, const char *disk, uint32_t image)
     return d != NULL && d->image == image;
 }
 
-static bool is_needed(const struct store *s, const char *name)
+static bool is_file_needed(const struct store *s, const char *name)
 {
-    const struct store_has *h = s->has;
-    struct waiting w = {.point = 0};
+    const struct store_index *h = s->has;
+    struct pending_delta w = {.point = 0};
     char disk[32];
     uint32_t image;
     int end = 0;
@@ -251,14 +251,14 @@ static bool is_needed(const struct store *s, const char *name)
     return true;
 }
 
-void store_sweep(struct store *s)
+void store_delete_unused(struct store *s)
 {
     AUTO_CLOSEDIR DIR *d = opendir(s->folder);
     const struct dirent *f;
     char path[STORE_PATH];
 
     while (d != NULL && (f = readdir(d)) != NULL) {
-        if (!is_needed(s, f->d_name)) {
+        if (!is_file_needed(s, f->d_name)) {
             store_path(s, path, "%s", f->d_name);
             (void)unlink(path); /* on failure, the next sweep retries */
         }
@@ -289,7 +289,7 @@ const struct layer_disk *layer_find(const struct layer *l, const char *disk)
 
 void store_drop_layer(struct store *s, unsigned i)
 {
-    struct store_has *h = s->has;
+    struct store_index *h = s->has;
 
     layer_free(h->layer[i]);
     h->layers--;
@@ -299,14 +299,14 @@ void store_drop_layer(struct store *s, unsigned i)
 
 /* ---- reading replica.json (see docs/dev/data-formats.md) ---- */
 
-static uint64_t number(struct json_object *o, const char *name)
+static uint64_t get_uint_member(struct json_object *o, const char *name)
 {
     struct json_object *v = get_json(o, name);
 
     return json_object_is_type(v, json_type_int) ? json_object_get_uint64(v) : 0;
 }
 
-static struct json_object *list(struct json_object *o, const char *name, size_t *n)
+static struct json_object *get_list_member(struct json_object *o, const char *name, size_t *n)
 {
     struct json_object *v = get_json(o, name);
 
@@ -317,7 +317,7 @@ static struct json_object *list(struct json_object *o, const char *name, size_t 
 static bool read_disks(struct layer *l, struct json_object *o)
 {
     size_t n;
-    struct json_object *all = list(o, "disks", &n);
+    struct json_object *all = get_list_member(o, "disks", &n);
 
     if (n > DELTA_DISKS_MAX) {
         return false;
@@ -331,8 +331,8 @@ static bool read_disks(struct layer *l, struct json_object *o)
             return false;
         }
         memcpy(to->name, name, strlen(name) + 1);
-        to->size = number(d, "size");
-        to->image = (uint32_t)number(d, "image");
+        to->size = get_uint_member(d, "size");
+        to->image = (uint32_t)get_uint_member(d, "image");
         to->below = get_bool(d, "below");
     }
     return true;
@@ -346,12 +346,12 @@ static struct layer *read_layer(struct json_object *o)
     if (l == NULL) {
         return NULL;
     }
-    l->at = (struct store_point){.point = number(o, "point"),
-                                 .time_ms = (int64_t)number(o, "time_ms"),
+    l->at = (struct store_point){.point = get_uint_member(o, "point"),
+                                 .time_ms = (int64_t)get_uint_member(o, "time_ms"),
                                  .quiesced = get_bool(o, "quiesced"),
                                  .kept = get_bool(o, "kept")};
-    l->coming = number(o, "coming");
-    l->parts = (uint32_t)number(o, "parts");
+    l->coming = get_uint_member(o, "coming");
+    l->parts = (uint32_t)get_uint_member(o, "parts");
     l->xml = *xml ? strdup(xml) : NULL;
     if (!read_disks(l, o) || (*xml && l->xml == NULL)) {
         layer_free(l);
@@ -360,10 +360,10 @@ static struct layer *read_layer(struct json_object *o)
     return l;
 }
 
-static bool read_tests(struct store_has *h, struct json_object *doc, unsigned *tests)
+static bool read_tests(struct store_index *h, struct json_object *doc, unsigned *tests)
 {
     size_t n;
-    struct json_object *all = list(doc, "tests", &n);
+    struct json_object *all = get_list_member(doc, "tests", &n);
 
     for (size_t i = 0; i < n && n <= STORE_TESTS_MAX; i++) {
         struct json_object *t = json_object_array_get_idx(all, i);
@@ -373,40 +373,40 @@ static bool read_tests(struct store_has *h, struct json_object *doc, unsigned *t
             return false;
         }
         memcpy(h->test[i].folder, folder, strlen(folder) + 1);
-        h->test[i].point = number(t, "point");
+        h->test[i].point = get_uint_member(t, "point");
         *tests = (unsigned)i + 1;
     }
     return n <= STORE_TESTS_MAX;
 }
 
-static void read_switch(struct store *s, struct json_object *doc)
+static void read_failover_state(struct store *s, struct json_object *doc)
 {
     const char *wanted = message_text(doc, "wanted");
 
     s->wanted = strcmp(wanted, "given") == 0 ? WANTED_GIVEN : *wanted != '\0' ? WANTED : WANTED_NOT;
-    s->wish = number(doc, "wish");
+    s->wish = get_uint_member(doc, "wish");
     s->ran = get_bool(doc, "ran");
-    s->still_ms = (int64_t)number(doc, "still_ms");
+    s->still_ms = (int64_t)get_uint_member(doc, "still_ms");
     (void)snprintf(s->memory, sizeof s->memory, "%s", message_text(doc, "memory"));
     (void)snprintf(s->terms.priority, sizeof s->terms.priority, "%s", message_text(doc, "priority"));
-    s->terms.every_ms = (uint32_t)number(doc, "every_ms");
-    s->terms.limit = number(doc, "limit");
+    s->terms.every_ms = (uint32_t)get_uint_member(doc, "every_ms");
+    s->terms.limit = get_uint_member(doc, "limit");
 }
 
-static bool read_all(struct store *s, struct json_object *doc)
+static bool parse_index(struct store *s, struct json_object *doc)
 {
     struct json_object *own = get_json(doc, "own");
-    struct store_has *h = s->has;
+    struct store_index *h = s->has;
     size_t n;
-    struct json_object *layers = list(doc, "layers", &n);
+    struct json_object *layers = get_list_member(doc, "layers", &n);
 
-    if (n > STORE_LAYERS_MAX || number(doc, "version") == 0) {
+    if (n > STORE_LAYERS_MAX || get_uint_member(doc, "version") == 0) {
         return false;
     }
     s->state = strcmp(message_text(doc, "state"), "taken-over") == 0 ? STORE_TAKEN_OVER : STORE_RECEIVING;
-    s->keep = (uint32_t)number(doc, "keep");
-    read_switch(s, doc);
-    h->image = (uint32_t)number(doc, "image");
+    s->keep = (uint32_t)get_uint_member(doc, "keep");
+    read_failover_state(s, doc);
+    h->image = (uint32_t)get_uint_member(doc, "image");
     for (size_t i = 0; i < n; i++) {
         h->layer[i] = read_layer(json_object_array_get_idx(layers, i));
         if (h->layer[i] == NULL) {
@@ -430,11 +430,11 @@ static int store_load(struct store *s, struct err *e)
     rc = files_read(path, DOC_MAX, &b, e);
     if (rc == RC_OK) {
         doc = json_tokener_parse((const char *)b.data);
-        if (number(doc, "version") > STORE_VERSION) {
+        if (get_uint_member(doc, "version") > STORE_VERSION) {
             rc =
                 err_set(e, RC_REFUSED, "'%s' has format version %" PRIu64 ", which requires a newer clusterd",
-                        path, number(doc, "version"));
-        } else if (!read_all(s, doc)) {
+                        path, get_uint_member(doc, "version"));
+        } else if (!parse_index(s, doc)) {
             rc = err_set(e, RC_CORRUPT, "'%s' is damaged", path);
             err_hint(e, "move the replica's directory to another location; replication then restarts with a "
                         "full copy");
@@ -443,9 +443,9 @@ static int store_load(struct store *s, struct err *e)
     return rc;
 }
 
-void store_read_again(struct store *s)
+void store_reload(struct store *s)
 {
-    struct store_has *h = s->has;
+    struct store_index *h = s->has;
 
     while (h->layers > 0) {
         store_drop_layer(s, h->layers - 1);
@@ -453,7 +453,7 @@ void store_read_again(struct store *s)
     layer_free(h->own);
     h->own = NULL;
     h->lost = store_load(s, NULL) != RC_OK;
-    store_count(s);
+    store_update_points(s);
 }
 
 /* ---- writing replica.json ---- */
@@ -463,7 +463,7 @@ static void put_number(struct json_object *o, const char *name, uint64_t n)
     put_json(o, name, json_object_new_uint64(n));
 }
 
-static void put_yes(struct json_object *o, const char *name, bool is)
+static void put_if_true(struct json_object *o, const char *name, bool is)
 {
     if (is) {
         put_bool(o, name, true);
@@ -476,8 +476,8 @@ static struct json_object *write_layer(const struct layer *l)
 
     put_number(o, "point", l->at.point);
     put_number(o, "time_ms", (uint64_t)l->at.time_ms);
-    put_yes(o, "quiesced", l->at.quiesced);
-    put_yes(o, "kept", l->at.kept);
+    put_if_true(o, "quiesced", l->at.quiesced);
+    put_if_true(o, "kept", l->at.kept);
     if (l->coming != 0) {
         put_number(o, "coming", l->coming);
         put_number(o, "parts", l->parts);
@@ -488,7 +488,7 @@ static struct json_object *write_layer(const struct layer *l)
         put_text(d, "name", l->disk[i].name);
         put_number(d, "size", l->disk[i].size);
         put_number(d, "image", l->disk[i].image);
-        put_yes(d, "below", l->disk[i].below);
+        put_if_true(d, "below", l->disk[i].below);
         append_json(disks, d);
     }
     put_json(o, "disks", disks);
@@ -498,13 +498,13 @@ static struct json_object *write_layer(const struct layer *l)
     return o;
 }
 
-static void write_switch(const struct store *s, struct json_object *doc)
+static void write_failover_state(const struct store *s, struct json_object *doc)
 {
     if (s->wanted != WANTED_NOT) {
         put_text(doc, "wanted", s->wanted == WANTED_GIVEN ? "given" : "yes");
     }
     put_number(doc, "wish", s->wish);
-    put_yes(doc, "ran", s->ran);
+    put_if_true(doc, "ran", s->ran);
     if (s->memory[0] != '\0') {
         put_number(doc, "still_ms", (uint64_t)s->still_ms);
         put_text(doc, "memory", s->memory);
@@ -514,16 +514,16 @@ static void write_switch(const struct store *s, struct json_object *doc)
     put_number(doc, "limit", s->terms.limit);
 }
 
-static struct json_object *write_all(const struct store *s)
+static struct json_object *serialize_index(const struct store *s)
 {
-    const struct store_has *h = s->has;
+    const struct store_index *h = s->has;
     struct json_object *doc = json_object_new_object(), *layers = json_object_new_array(),
                        *tests = json_object_new_array();
 
     put_number(doc, "version", STORE_VERSION);
     put_text(doc, "state", s->state == STORE_TAKEN_OVER ? "taken-over" : "receiving");
     put_number(doc, "keep", s->keep);
-    write_switch(s, doc);
+    write_failover_state(s, doc);
     put_number(doc, "image", h->image);
     for (unsigned i = 0; i < h->layers; i++) {
         append_json(layers, write_layer(h->layer[i]));
@@ -545,7 +545,7 @@ static struct json_object *write_all(const struct store *s)
 
 int store_save(struct store *s, struct err *e)
 {
-    AUTO_JSON struct json_object *doc = write_all(s);
+    AUTO_JSON struct json_object *doc = serialize_index(s);
     const char *text_of = json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY);
     char path[STORE_PATH];
 
@@ -557,7 +557,7 @@ int store_save(struct store *s, struct err *e)
 /* ---- opening ---- */
 
 /* Initializes the store from its path, which must have the form …/SITE/NAME-UUID. */
-static int place(struct store *s, const char *folder, struct err *e)
+static int init_from_path(struct store *s, const char *folder, struct err *e)
 {
     const char *name = strrchr(folder, '/'), *site = name;
     size_t len = name != NULL ? strlen(name + 1) : 0;
@@ -585,13 +585,13 @@ static int place(struct store *s, const char *folder, struct err *e)
     return s->has != NULL ? RC_OK : err_set(e, RC_NO_MEMORY, "out of memory");
 }
 
-static int read_folder(struct store *s, struct err *e)
+static int load_store_dir(struct store *s, struct err *e)
 {
     int rc = store_load(s, e);
 
-    rc = rc == RC_OK ? list_waiting(s, e) : rc;
+    rc = rc == RC_OK ? list_pending_deltas(s, e) : rc;
     if (rc == RC_OK) {
-        store_count(s);
+        store_update_points(s);
     }
     return rc;
 }
@@ -607,7 +607,7 @@ static int take_lock(struct store *s, struct err *e)
     if (fd >= 0) {
         s->lock = fd;
         (void)fcntl(fd, F_SETFD, 0); /* for qemu-nbd */
-        program_hold(fd);            /* for qemu-img */
+        program_inherit_fd(fd);      /* for qemu-img */
     }
     return fd >= 0 ? RC_OK : fd;
 }
@@ -615,9 +615,9 @@ static int take_lock(struct store *s, struct err *e)
 int store_open(struct store *s, const char *folder, bool make, struct err *e)
 {
     char there[STORE_PATH];
-    int rc = place(s, folder, e);
+    int rc = init_from_path(s, folder, e);
 
-    if (rc == RC_OK && store_follow(folder, there)) {
+    if (rc == RC_OK && store_find_moved_dir(folder, there)) {
         store_close(s);
         return store_open(s, there, make, e);
     }
@@ -627,11 +627,11 @@ int store_open(struct store *s, const char *folder, bool make, struct err *e)
     }
     rc = rc == RC_OK ? files_mkdirs(folder, STORE_FOLDER_MODE, e) : rc;
     rc = rc == RC_OK ? take_lock(s, e) : rc;
-    if (rc == RC_OK && store_follow(folder, there)) { /* moved while we waited for the lock */
+    if (rc == RC_OK && store_find_moved_dir(folder, there)) { /* moved while we waited for the lock */
         store_close(s);
         return store_open(s, there, make, e);
     }
-    rc = rc == RC_OK ? read_folder(s, e) : rc;
+    rc = rc == RC_OK ? load_store_dir(s, e) : rc;
     if (rc == RC_NOT_FOUND && make) {
         rc = store_save(s, e);
         rc = rc == RC_OK ? files_sync_folder(folder, e) : rc;
@@ -642,12 +642,12 @@ int store_open(struct store *s, const char *folder, bool make, struct err *e)
     return rc;
 }
 
-int store_look(struct store *s, const char *folder, struct err *e)
+int store_open_readonly(struct store *s, const char *folder, struct err *e)
 {
     char there[STORE_PATH];
-    int rc = place(s, store_follow(folder, there) ? there : folder, e);
+    int rc = init_from_path(s, store_find_moved_dir(folder, there) ? there : folder, e);
 
-    rc = rc == RC_OK ? read_folder(s, e) : rc;
+    rc = rc == RC_OK ? load_store_dir(s, e) : rc;
     if (rc != RC_OK) {
         store_close(s);
     }
@@ -665,7 +665,7 @@ void store_close(struct store *s)
     free(s->has);
     s->has = NULL;
     if (s->lock >= 0) {
-        program_hold(-1);
+        program_inherit_fd(-1);
         (void)close(s->lock);
     }
     s->lock = -1;
@@ -691,7 +691,7 @@ static bool find_entry(const char *folder, const char *uuid, char out[256])
     return found;
 }
 
-int folder_in(const char *above, const char *name, const char *uuid, char out[4096], struct err *e)
+int store_find_dir_in(const char *above, const char *name, const char *uuid, char out[4096], struct err *e)
 {
     char last[256];
 
@@ -705,8 +705,8 @@ int folder_in(const char *above, const char *name, const char *uuid, char out[40
     return RC_OK;
 }
 
-int folder_find(const char *volume, const char *site, const char *name, const char *uuid, char out[4096],
-                struct err *e)
+int store_find_dir(const char *volume, const char *site, const char *name, const char *uuid, char out[4096],
+                   struct err *e)
 {
     char folder[3800];
 
@@ -719,5 +719,5 @@ int folder_find(const char *volume, const char *site, const char *name, const ch
     if (snprintf(folder, sizeof folder, "%s/replicas/%s", volume, site) >= (int)sizeof folder) {
         return err_set(e, RC_BAD_INPUT, "volume path '%.200s…' is too long to hold replicas", volume);
     }
-    return folder_in(folder, name, uuid, out, e);
+    return store_find_dir_in(folder, name, uuid, out, e);
 }

@@ -31,14 +31,14 @@ enum store_state {
 };
 
 /* The state of a planned failover to this site (H1). */
-enum store_wanted {
+enum store_failover_state {
     WANTED_NOT,
     WANTED,       /* requested; the primary site may still run the VM */
     WANTED_GIVEN, /* the primary site has released the VM and sent all its writes */
 };
 
 /* The VM's settings at the primary site, so that this site can use the same after a failover. */
-struct store_terms {
+struct store_settings {
     char priority[16];
     uint32_t every_ms;
     uint64_t limit; /* bytes per second; 0 for no limit */
@@ -62,18 +62,18 @@ struct store {
      */
     uint64_t newest, coming;
     uint32_t parts;
-    enum store_wanted wanted;
+    enum store_failover_state wanted;
     uint64_t wish;    /* number of the last failover request; never reused */
     bool ran;         /* the VM was running before it was released */
     int64_t still_ms; /* when the VM was paused, by this site's clock */
     char memory[33];  /* checksum of the memory received for that request, or "" */
-    struct store_terms terms;
+    struct store_settings terms;
     uint32_t keep;  /* hourly recovery points to keep; the caller may change it */
     bool each;      /* keep every point, as backups do; set by the caller */
     uint64_t limit; /* quota in bytes for the site's replicas, or 0; set by the caller */
     unsigned tests; /* number of test copies; their backing layers are frozen */
     int lock;       /* -1 if opened read-only */
-    struct store_has *has;
+    struct store_index *has;
 };
 
 /* A store that is not open. store_close() accepts it, and also a store that failed to open. */
@@ -83,28 +83,28 @@ struct store {
  * holder, or RC_NOT_FOUND if the replica does not exist. */
 int store_open(struct store *s, const char *folder, bool make, struct err *e);
 /* Opens a replica read-only, without taking its lock. */
-int store_look(struct store *s, const char *folder, struct err *e);
+int store_open_readonly(struct store *s, const char *folder, struct err *e);
 void store_close(struct store *s);
 
 /*
  * Accepts the offer of a delta. With RC_OK, the caller appends the data from offset *at to the file
- * `path`, and then calls store_take(). If *at equals `bytes`, nothing is missing. Returns RC_REFUSED if
- * the delta has the wrong base, space is short, or the VM has failed over.
+ * `path`, and then calls store_commit_delta(). If *at equals `bytes`, nothing is missing. Returns RC_REFUSED
+ * if the delta has the wrong base, space is short, or the VM has failed over.
  */
 int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
                 char path[4096], uint64_t *at, struct err *e);
 /* Validates a completely received delta, syncs it and gives it its final name. The last part creates the
  * point. After an error, the file is deleted. RC_BAD_INPUT means that it was damaged and may be offered
  * again. */
-int store_take(struct store *s, uint64_t point, uint32_t part, struct err *e);
+int store_commit_delta(struct store *s, uint64_t point, uint32_t part, struct err *e);
 #define STORE_DUE_BYTES (64ull << 20)
 /* True if store_apply() should run, because enough deltas are pending or one of them is a recovery point. */
-bool store_is_due(const struct store *s);
+bool store_is_apply_due(const struct store *s);
 /* Applies the pending deltas, and creates and expires recovery points. Safe to repeat after a crash. */
 int store_apply(struct store *s, struct err *e);
 /* True if the point at time_ms is the first of its hour, and so becomes a recovery point. The source also
  * calls this, to decide when to freeze the guest. */
-bool store_keeps(int64_t before_ms, int64_t time_ms);
+bool store_is_first_of_hour(int64_t before_ms, int64_t time_ms);
 
 /*
  * Seeds the replica from an offline copy of a disk: a raw file, a device or a qcow2 image. The copy may be
@@ -116,7 +116,8 @@ int store_seed(struct store *s, const char *disk, const char *file, struct err *
  * Like store_seed(), for a block device or URL from one of this cluster's definitions, whose format can be
  * trusted (H3). Needs free space for the disk's full size. With a NULL format, behaves as store_seed().
  */
-int store_seed_own(struct store *s, const char *disk, const char *file, const char *format, struct err *e);
+int store_seed_trusted(struct store *s, const char *disk, const char *file, const char *format,
+                       struct err *e);
 /* True if the replica has an image for this disk, even an incomplete one. */
 bool store_has_disk(const struct store *s, const char *disk);
 
@@ -137,8 +138,8 @@ struct block_sum block_sum(const void *data, size_t len);
  * Creates a test copy of a point (0 for the newest) as overlays in `folder` (H3). *xml receives the VM's
  * definition with those overlays as its disks, and is owned by the caller.
  */
-int store_test(struct store *s, uint64_t point, const char *folder, char **xml, struct err *e);
-int store_test_end(struct store *s, const char *folder, struct err *e);
+int store_create_test_copy(struct store *s, uint64_t point, const char *folder, char **xml, struct err *e);
+int store_delete_test_copy(struct store *s, const char *folder, struct err *e);
 /*
  * Fails the VM over to this site, so that nothing more is received (H2). The VM continues from `point` (0
  * for the newest); later points are kept but not used. *xml receives the VM's definition with its images
@@ -146,30 +147,30 @@ int store_test_end(struct store *s, const char *folder, struct err *e);
  */
 int store_take_over(struct store *s, uint64_t point, char **xml, struct err *e);
 /* Records a failover request, unless one is pending (H1). `s->wish` is its number. */
-int store_wish(struct store *s, struct err *e);
-struct store_gift {
+int store_request_failover(struct store *s, struct err *e);
+struct store_release {
     bool ran;         /* the VM was running before the request */
     bool memory;      /* the VM resumes from the memory that was received */
     int64_t still_ms; /* when the VM was paused */
 };
 /* Records that the primary site has released the VM for this failover request: it has sent all writes, and
  * will not start the VM again. Returns RC_REFUSED if the request was cancelled. */
-int store_give(struct store *s, uint64_t wish, const struct store_gift *g, struct err *e);
+int store_record_release(struct store *s, uint64_t wish, const struct store_release *g, struct err *e);
 /* The VM's memory is offered and stored like a delta (see store_offer()). `sum` is the checksum of the
  * whole file (agents/disk/state.h). */
 int store_memory_offer(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
                        struct err *e);
-int store_memory_take(struct store *s, uint64_t wish, const char *sum, struct err *e);
+int store_memory_commit(struct store *s, uint64_t wish, const char *sum, struct err *e);
 /* After a failover, moves the memory to where this site's agents restore it from, once. `xml` is the VM's
  * definition at this site. *tag identifies the saved state, or is 0 if there is none and the VM must boot. */
 int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct err *e);
 /* Cancels the failover request, so that the primary site may start the VM again. Returns RC_REFUSED if the
  * VM has already failed over. */
-int store_call_off(struct store *s, struct err *e);
+int store_cancel_failover(struct store *s, struct err *e);
 /* Checks before a takeover that the primary site has released the VM for this request. Otherwise returns
  * RC_REFUSED. */
-int store_check_given(const struct store *s, uint64_t wish, struct err *e);
-int store_note_terms(struct store *s, uint32_t keep, const struct store_terms *t, struct err *e);
+int store_check_released(const struct store *s, uint64_t wish, struct err *e);
+int store_update_settings(struct store *s, uint32_t keep, const struct store_settings *t, struct err *e);
 
 /*
  * Turns the images back into a replica after the VM has failed back. They serve as the base for a
@@ -191,9 +192,10 @@ int store_move(struct store *s, const char *volume, const char *home, struct err
  * after a rename. `volume` is the path of the site's replica volume. Returns RC_REFUSED if that is "", or
  * RC_IO if it is not mounted.
  */
-int folder_find(const char *volume, const char *site, const char *name, const char *uuid, char out[4096],
-                struct err *e);
-/* Like folder_find(), for ABOVE/NAME-UUID in any directory. Returns RC_BAD_INPUT if the path is too long. */
-int folder_in(const char *above, const char *name, const char *uuid, char out[4096], struct err *e);
+int store_find_dir(const char *volume, const char *site, const char *name, const char *uuid, char out[4096],
+                   struct err *e);
+/* Like store_find_dir(), for ABOVE/NAME-UUID in any directory. Returns RC_BAD_INPUT if the path is too long.
+ */
+int store_find_dir_in(const char *above, const char *name, const char *uuid, char out[4096], struct err *e);
 
 #endif

@@ -18,13 +18,13 @@
 #include "replica/delta/disk.h"
 #include "replica/store/store_impl.h"
 
-struct writing {
+struct layer_writer {
     struct store *s;
     struct layer *on;
     struct disk *disk[DELTA_DISKS_MAX]; /* the layer's disks; opened on the first write */
 };
 
-static int close_disks(struct writing *w, struct err *e)
+static int close_disks(struct layer_writer *w, struct err *e)
 {
     int rc = RC_OK;
 
@@ -40,7 +40,7 @@ static int close_disks(struct writing *w, struct err *e)
 /* ---- choosing the layer for a delta ---- */
 
 /* True if the layer must not be written, because it is a recovery point or backs a test copy. */
-static bool is_closed(const struct store *s, const struct layer *l)
+static bool is_layer_frozen(const struct store *s, const struct layer *l)
 {
     for (unsigned i = 0; i < s->tests; i++) {
         if (s->has->test[i].point == l->at.point) {
@@ -50,9 +50,9 @@ static bool is_closed(const struct store *s, const struct layer *l)
     return l->at.kept;
 }
 
-static int add_layer(struct writing *w, struct err *e)
+static int add_layer(struct layer_writer *w, struct err *e)
 {
-    struct store_has *h = w->s->has;
+    struct store_index *h = w->s->has;
     struct layer *l;
 
     if (h->layers >= STORE_LAYERS_MAX) {
@@ -70,20 +70,20 @@ static int add_layer(struct writing *w, struct err *e)
 }
 
 /* Drops the layer of an abandoned, incomplete point. */
-static int drop_unfinished(struct writing *w, struct err *e)
+static int drop_unfinished(struct layer_writer *w, struct err *e)
 {
     int rc = close_disks(w, e);
 
-    if (store_unfinished(w->s) != NULL) {
+    if (store_unfinished_layer(w->s) != NULL) {
         store_drop_layer(w->s, w->s->has->layers - 1);
     }
     w->on = NULL;
     return rc;
 }
 
-static int choose_layer(struct writing *w, const struct delta_head *d, struct err *e)
+static int choose_layer(struct layer_writer *w, const struct delta_head *d, struct err *e)
 {
-    struct layer *unfinished = store_unfinished(w->s), *newest;
+    struct layer *unfinished = store_unfinished_layer(w->s), *newest;
     int rc;
 
     if (unfinished != NULL && (d->part > 0 || (d->base != 0 && d->base == unfinished->coming))) {
@@ -92,7 +92,7 @@ static int choose_layer(struct writing *w, const struct delta_head *d, struct er
     }
     rc = unfinished != NULL ? drop_unfinished(w, e) : RC_OK;
     newest = store_layer(w->s, 0);
-    if (rc != RC_OK || (newest != NULL && d->base != 0 && d->last && !is_closed(w->s, newest))) {
+    if (rc != RC_OK || (newest != NULL && d->base != 0 && d->last && !is_layer_frozen(w->s, newest))) {
         w->on = newest;
         return rc;
     }
@@ -102,7 +102,7 @@ static int choose_layer(struct writing *w, const struct delta_head *d, struct er
 
 /* ---- matching the layer's disks to the delta ---- */
 
-static bool has_disks(const struct layer *l, const struct delta_head *d)
+static bool has_same_disks(const struct layer *l, const struct delta_head *d)
 {
     bool same = l->disks == d->disks;
 
@@ -114,8 +114,8 @@ static bool has_disks(const struct layer *l, const struct delta_head *d)
 
 /* A disk that the layer already has keeps its image, resized if needed. A new disk gets an empty image,
  * backed by the lower layer's image if that layer has the disk. */
-static int fit_disk(const struct store *s, const struct layer *l, const struct layer *below,
-                    const struct delta_disk *d, struct layer_disk *to, struct err *e)
+static int prepare_disk_image(const struct store *s, const struct layer *l, const struct layer *below,
+                              const struct delta_disk *d, struct layer_disk *to, struct err *e)
 {
     const struct layer_disk *own = layer_find(l, d->name), *under = layer_find(below, d->name);
     char path[STORE_PATH], base[64];
@@ -123,32 +123,32 @@ static int fit_disk(const struct store *s, const struct layer *l, const struct l
     if (own != NULL) {
         *to = *own;
         to->size = d->size;
-        store_image(s, to, path);
+        store_image_path(s, to, path);
         return own->size == d->size ? RC_OK : image_resize(path, d->size, e);
     }
     *to = (struct layer_disk){.size = d->size, .image = s->has->image++, .below = under != NULL};
     memcpy(to->name, d->name, sizeof to->name);
-    store_image(s, to, path);
+    store_image_path(s, to, path);
     if (under != NULL) { /* a relative path, because the directory may move */
         (void)snprintf(base, sizeof base, "%s.%" PRIu32 ".qcow2", under->name, under->image);
     }
-    return image_make(path, d->size, under != NULL ? base : NULL, e);
+    return image_create(path, d->size, under != NULL ? base : NULL, e);
 }
 
-static int fit_disks(struct writing *w, const struct delta_head *d, struct err *e)
+static int prepare_disk_images(struct layer_writer *w, const struct delta_head *d, struct err *e)
 {
-    struct store_has *h = w->s->has;
+    struct store_index *h = w->s->has;
     struct layer_disk disk[DELTA_DISKS_MAX];
     bool is_new = w->on->disks == 0 && d->base != 0 && h->layers > 1;
     const struct layer *below = is_new ? h->layer[h->layers - 2] : NULL;
     int rc;
 
-    if (has_disks(w->on, d)) {
+    if (has_same_disks(w->on, d)) {
         return RC_OK;
     }
     rc = close_disks(w, e);
     for (unsigned i = 0; i < d->disks && rc == RC_OK; i++) {
-        rc = fit_disk(w->s, w->on, below, &d->disk[i], &disk[i], e);
+        rc = prepare_disk_image(w->s, w->on, below, &d->disk[i], &disk[i], e);
     }
     if (rc == RC_OK) {
         memcpy(w->on->disk, disk, d->disks * sizeof *disk);
@@ -159,14 +159,14 @@ static int fit_disks(struct writing *w, const struct delta_head *d, struct err *
 
 /* ---- writing the blocks ---- */
 
-static int write_extent(struct writing *w, const struct delta_extent *x, struct err *e)
+static int write_extent(struct layer_writer *w, const struct delta_extent *x, struct err *e)
 {
     struct disk **d = &w->disk[x->disk];
     char path[STORE_PATH];
     int rc = RC_OK;
 
     if (*d == NULL) {
-        store_image(w->s, &w->on->disk[x->disk], path);
+        store_image_path(w->s, &w->on->disk[x->disk], path);
         rc = disk_open(d, path, true, e);
     }
     if (rc != RC_OK) {
@@ -176,7 +176,7 @@ static int write_extent(struct writing *w, const struct delta_extent *x, struct 
 }
 
 /* Records that the layer has reached the delta's point, or has received one more part of it. */
-static int note(struct store *s, struct layer *l, const struct delta_head *d, struct err *e)
+static int record_applied_delta(struct store *s, struct layer *l, const struct delta_head *d, struct err *e)
 {
     const char *xml = store_xml_at(s, l);
     const struct layer *before = NULL;
@@ -195,13 +195,13 @@ static int note(struct store *s, struct layer *l, const struct delta_head *d, st
     l->parts = d->last ? 0 : d->part + 1;
     if (d->last) {
         l->at = (struct store_point){d->point, d->time_ms, d->quiesced, false};
-        l->at.kept =
-            s->keep > 0 && (before == NULL || s->each || store_keeps(before->at.time_ms, d->time_ms));
+        l->at.kept = s->keep > 0 &&
+                     (before == NULL || s->each || store_is_first_of_hour(before->at.time_ms, d->time_ms));
     }
     return RC_OK;
 }
 
-static int write_delta(struct writing *w, int fd, struct err *e)
+static int write_delta(struct layer_writer *w, int fd, struct err *e)
 {
     static struct delta_head head;
     AUTO_DELTA struct delta_reader *r = NULL;
@@ -212,27 +212,27 @@ static int write_delta(struct writing *w, int fd, struct err *e)
         return rc;
     }
     rc = choose_layer(w, &head, e);
-    rc = rc == RC_OK ? fit_disks(w, &head, e) : rc;
+    rc = rc == RC_OK ? prepare_disk_images(w, &head, e) : rc;
     while (rc == RC_OK && (rc = delta_next(r, &x, e)) > 0) {
         rc = write_extent(w, &x, e);
     }
-    return rc == RC_OK ? note(w->s, w->on, &head, e) : rc;
+    return rc == RC_OK ? record_applied_delta(w->s, w->on, &head, e) : rc;
 }
 
 /* ---- applying all pending deltas ---- */
 
-static void name_delta(const struct store *s, const struct waiting *w, char path[STORE_PATH])
+static void delta_path(const struct store *s, const struct pending_delta *w, char path[STORE_PATH])
 {
     store_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
 }
 
-static int write_waiting(struct writing *w, const struct waiting *one, struct err *e)
+static int write_pending_delta(struct layer_writer *w, const struct pending_delta *one, struct err *e)
 {
     char path[STORE_PATH];
     int rc;
     AUTO_CLOSE int fd = -1;
 
-    name_delta(w->s, one, path);
+    delta_path(w->s, one, path);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
@@ -246,8 +246,8 @@ static int write_waiting(struct writing *w, const struct waiting *one, struct er
 
 int store_flush(struct store *s, struct err *e)
 {
-    struct store_has *h = s->has;
-    struct writing w = {.s = s};
+    struct store_index *h = s->has;
+    struct layer_writer w = {.s = s};
     uint64_t bytes = 0;
     int rc, closed;
 
@@ -257,20 +257,20 @@ int store_flush(struct store *s, struct err *e)
     for (unsigned i = 0; i < h->waitings; i++) {
         bytes += h->waiting[i].bytes;
     }
-    rc = store_volume_room(s, bytes, e); /* the quota was checked on arrival */
+    rc = store_check_volume_space(s, bytes, e); /* the quota was checked on arrival */
     for (unsigned i = 0; i < h->waitings && rc == RC_OK; i++) {
-        rc = write_waiting(&w, &h->waiting[i], e);
+        rc = write_pending_delta(&w, &h->waiting[i], e);
     }
     closed = close_disks(&w, rc == RC_OK ? e : NULL);
     rc = rc == RC_OK ? closed : rc;
     rc = rc == RC_OK ? store_save(s, e) : rc;
     if (rc != RC_OK) {
-        store_read_again(s);
+        store_reload(s);
         return rc;
     }
     h->waitings = 0;
-    store_count(s);
-    store_sweep(s);
+    store_update_points(s);
+    store_delete_unused(s);
     return RC_OK;
 }
 
@@ -282,7 +282,7 @@ int store_flush(struct store *s, struct err *e)
  * every retained point stays readable, and each step may be repeated.
  */
 
-static unsigned kept(const struct store *s)
+static unsigned count_recovery_points(const struct store *s)
 {
     unsigned n = 0;
 
@@ -293,7 +293,7 @@ static unsigned kept(const struct store *s)
 }
 
 /* Returns the index of the lowest layer that is above all layers that back a test copy. */
-static unsigned above_tests(const struct store *s)
+static unsigned first_layer_above_tests(const struct store *s)
 {
     for (unsigned i = s->has->layers; i > 0; i--) {
         for (unsigned k = 0; k < s->tests; k++) {
@@ -306,11 +306,11 @@ static unsigned above_tests(const struct store *s)
 }
 
 /* Returns the lowest layer that can be merged away, or the number of layers if there is none. */
-static unsigned next_to_go(const struct store *s)
+static unsigned next_layer_to_merge(const struct store *s)
 {
-    const struct store_has *h = s->has;
+    const struct store_index *h = s->has;
 
-    for (unsigned i = above_tests(s); i + 1 < h->layers; i++) {
+    for (unsigned i = first_layer_above_tests(s); i + 1 < h->layers; i++) {
         if (!h->layer[i]->at.kept && h->layer[i + 1]->at.point != 0) {
             return i;
         }
@@ -324,21 +324,21 @@ static int merge_disk(const struct store *s, const struct layer_disk *upper, con
     char path[STORE_PATH], name[64];
     int rc;
 
-    store_image(s, upper, path);
-    rc = image_merge(path, e);
-    store_image(s, lower, path);
+    store_image_path(s, upper, path);
+    rc = image_commit(path, e);
+    store_image_path(s, lower, path);
     if (rc == RC_OK && upper->size < lower->size) { /* a commit grows the image, but never shrinks it */
         rc = image_resize(path, upper->size, e);
     }
     if (rc == RC_OK && above != NULL && above->below) {
-        store_image(s, above, path);
+        store_image_path(s, above, path);
         (void)snprintf(name, sizeof name, "%s.%u.qcow2", lower->name, lower->image);
-        rc = image_put_on(path, name, e);
+        rc = image_rebase(path, name, e);
     }
     return rc;
 }
 
-static int merge(struct store *s, unsigned i, struct err *e)
+static int merge_layer(struct store *s, unsigned i, struct err *e)
 {
     struct layer *lower = s->has->layer[i], *upper = s->has->layer[i + 1];
     const struct layer *above = i + 2 < s->has->layers ? s->has->layer[i + 2] : NULL;
@@ -369,9 +369,9 @@ static int merge(struct store *s, unsigned i, struct err *e)
 }
 
 /* Expires the oldest recovery points beyond `keep`. This is saved before their images change. */
-static int let_go(struct store *s, struct err *e)
+static int expire_recovery_points(struct store *s, struct err *e)
 {
-    unsigned n = kept(s), keep = s->keep < STORE_KEEP_MAX ? s->keep : STORE_KEEP_MAX;
+    unsigned n = count_recovery_points(s), keep = s->keep < STORE_KEEP_MAX ? s->keep : STORE_KEEP_MAX;
 
     if (n <= keep) {
         return RC_OK;
@@ -384,19 +384,19 @@ static int let_go(struct store *s, struct err *e)
 }
 
 /* Drops recovery points beyond `keep`, and layers that no test copy needs any more. */
-static int store_thin(struct store *s, struct err *e)
+static int prune_layers(struct store *s, struct err *e)
 {
-    int rc = let_go(s, e);
+    int rc = expire_recovery_points(s, e);
 
-    for (unsigned i; rc == RC_OK && (i = next_to_go(s)) < s->has->layers;) {
-        rc = merge(s, i, e);
+    for (unsigned i; rc == RC_OK && (i = next_layer_to_merge(s)) < s->has->layers;) {
+        rc = merge_layer(s, i, e);
     }
     if (rc != RC_OK) {
-        store_read_again(s);
+        store_reload(s);
         return rc;
     }
-    store_count(s);
-    store_sweep(s);
+    store_update_points(s);
+    store_delete_unused(s);
     return RC_OK;
 }
 
@@ -452,7 +452,7 @@ static int sum_blocks(struct disk *d, uint64_t first, size_t n, struct block_sum
 int store_sums(struct store *s, const char *disk, uint64_t first, size_t n, struct block_sum *out,
                struct err *e)
 {
-    int rc = store_writable(s, e);
+    int rc = store_check_writable(s, e);
     const struct layer_disk *k;
     char path[STORE_PATH];
     struct disk *d;
@@ -463,7 +463,7 @@ int store_sums(struct store *s, const char *disk, uint64_t first, size_t n, stru
     if (rc != RC_OK || k == NULL) {
         return rc;
     }
-    store_image(s, k, path);
+    store_image_path(s, k, path);
     rc = disk_open(&d, path, false, e);
     if (rc == RC_OK) {
         rc = sum_blocks(d, first, n, out, e);
@@ -476,8 +476,8 @@ int store_sums(struct store *s, const char *disk, uint64_t first, size_t n, stru
 
 int store_apply(struct store *s, struct err *e)
 {
-    int rc = store_writable(s, e);
+    int rc = store_check_writable(s, e);
 
     rc = rc == RC_OK ? store_flush(s, e) : rc;
-    return rc == RC_OK ? store_thin(s, e) : rc;
+    return rc == RC_OK ? prune_layers(s, e) : rc;
 }

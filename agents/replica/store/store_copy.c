@@ -67,7 +67,7 @@ int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsign
     }
     for (unsigned i = 0; i < l->disks; i++) {
         to[i].name = l->disk[i].name;
-        store_image(s, &l->disk[i], to[i].path);
+        store_image_path(s, &l->disk[i], to[i].path);
     }
     *disks = l->disks;
     *xml = l == s->has->own ? l->xml : store_xml_at(s, l);
@@ -76,13 +76,13 @@ int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsign
 
 /* ---- test copies ---- */
 
-static void test_image(const char *folder, const char *disk, char path[STORE_PATH])
+static void test_image_path(const char *folder, const char *disk, char path[STORE_PATH])
 {
     (void)snprintf(path, STORE_PATH, "%s/%s.qcow2", folder, disk);
 }
 
-static int make_copies(const struct store *s, const struct layer *l, const char *folder, char **xml,
-                       struct err *e)
+static int create_test_overlays(const struct store *s, const struct layer *l, const char *folder, char **xml,
+                                struct err *e)
 {
     struct placed_disk *to = calloc(DELTA_DISKS_MAX, sizeof *to);
     const char *from = store_xml_at(s, l);
@@ -95,11 +95,11 @@ static int make_copies(const struct store *s, const struct layer *l, const char 
     rc = files_mkdirs(folder, STORE_FOLDER_MODE, e);
     for (unsigned i = 0; i < l->disks && rc == RC_OK; i++) {
         to[i].name = l->disk[i].name;
-        test_image(folder, to[i].name, to[i].path);
-        store_image(s, &l->disk[i], below);
-        rc = image_make(to[i].path, l->disk[i].size, below, e);
+        test_image_path(folder, to[i].name, to[i].path);
+        store_image_path(s, &l->disk[i], below);
+        rc = image_create(to[i].path, l->disk[i].size, below, e);
     }
-    rc = rc == RC_OK ? store_definition(from, to, l->disks, xml, e) : rc;
+    rc = rc == RC_OK ? store_sanitize_definition(from, to, l->disks, xml, e) : rc;
     free(to);
     return rc;
 }
@@ -114,10 +114,10 @@ static int find_test(const struct store *s, const char *folder)
     return -1;
 }
 
-int store_test(struct store *s, uint64_t point, const char *folder, char **xml, struct err *e)
+int store_create_test_copy(struct store *s, uint64_t point, const char *folder, char **xml, struct err *e)
 {
     struct test_copy *t = &s->has->test[s->tests];
-    int rc = store_writable(s, e);
+    int rc = store_check_writable(s, e);
     struct layer *l = NULL;
 
     rc = rc == RC_OK ? store_flush(s, e) : rc;
@@ -140,19 +140,19 @@ int store_test(struct store *s, uint64_t point, const char *folder, char **xml, 
     memcpy(t->folder, folder, strlen(folder) + 1);
     s->tests++;
     rc = store_save(s, e);
-    rc = rc == RC_OK ? make_copies(s, l, folder, xml, e) : rc;
+    rc = rc == RC_OK ? create_test_overlays(s, l, folder, xml, e) : rc;
     if (rc != RC_OK) {
-        (void)store_test_end(s, folder, NULL);
+        (void)store_delete_test_copy(s, folder, NULL);
     }
     return rc;
 }
 
-static int remove_copies(const struct layer *l, const char *folder, struct err *e)
+static int remove_test_overlays(const struct layer *l, const char *folder, struct err *e)
 {
     char path[STORE_PATH];
 
     for (unsigned i = 0; i < l->disks; i++) {
-        test_image(folder, l->disk[i].name, path);
+        test_image_path(folder, l->disk[i].name, path);
         if (imagelock_is_written(path) == 1) {
             (void)err_set(e, RC_BUSY, "the test VM is still running and has '%s' open for writing", path);
             err_hint(e, "stop the test VM first");
@@ -160,7 +160,7 @@ static int remove_copies(const struct layer *l, const char *folder, struct err *
         }
     }
     for (unsigned i = 0; i < l->disks; i++) {
-        test_image(folder, l->disk[i].name, path);
+        test_image_path(folder, l->disk[i].name, path);
         if (unlink(path) < 0 && errno != ENOENT) {
             return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
         }
@@ -169,16 +169,16 @@ static int remove_copies(const struct layer *l, const char *folder, struct err *
     return RC_OK;
 }
 
-int store_test_end(struct store *s, const char *folder, struct err *e)
+int store_delete_test_copy(struct store *s, const char *folder, struct err *e)
 {
     int i = find_test(s, folder), rc;
     struct test_copy *t = s->has->test + (i >= 0 ? i : 0);
     const struct layer *l = i >= 0 ? store_layer(s, t->point) : NULL;
 
     if (s->lock < 0) {
-        return store_writable(s, e);
+        return store_check_writable(s, e);
     }
-    rc = l != NULL ? remove_copies(l, folder, e) : RC_OK;
+    rc = l != NULL ? remove_test_overlays(l, folder, e) : RC_OK;
     if (rc != RC_OK || i < 0) {
         return rc;
     }
@@ -189,7 +189,7 @@ int store_test_end(struct store *s, const char *folder, struct err *e)
 
 /* ---- failover ---- */
 
-static int make_own(struct store *s, const struct layer *l, struct err *e)
+static int create_failover_layer(struct store *s, const struct layer *l, struct err *e)
 {
     struct layer *own = calloc(1, sizeof *own);
     char path[STORE_PATH], below[64];
@@ -206,15 +206,15 @@ static int make_own(struct store *s, const struct layer *l, struct err *e)
         own->disk[i] = l->disk[i];
         own->disk[i].below = true;
         own->disk[i].image = s->has->image++;
-        store_image(s, &own->disk[i], path);
+        store_image_path(s, &own->disk[i], path);
         (void)snprintf(below, sizeof below, "%s.%u.qcow2", l->disk[i].name, l->disk[i].image);
-        rc = image_make(path, l->disk[i].size, below, e);
+        rc = image_create(path, l->disk[i].size, below, e);
     }
     if (rc != RC_OK) {
         layer_free(own);
         return rc;
     }
-    if (store_unfinished(s) != NULL) { /* an incomplete point will never be completed */
+    if (store_unfinished_layer(s) != NULL) { /* an incomplete point will never be completed */
         store_drop_layer(s, s->has->layers - 1);
     }
     s->has->own = own;
@@ -223,7 +223,7 @@ static int make_own(struct store *s, const struct layer *l, struct err *e)
     return store_save(s, e); /* from now on, nothing is received (H2) */
 }
 
-static int own_definition(const struct store *s, char **xml, struct err *e)
+static int failover_definition(const struct store *s, char **xml, struct err *e)
 {
     const struct layer *own = s->has->own;
     struct placed_disk *to = calloc(DELTA_DISKS_MAX, sizeof *to);
@@ -234,9 +234,9 @@ static int own_definition(const struct store *s, char **xml, struct err *e)
     }
     for (unsigned i = 0; i < own->disks; i++) {
         to[i].name = own->disk[i].name;
-        store_image(s, &own->disk[i], to[i].path);
+        store_image_path(s, &own->disk[i], to[i].path);
     }
-    rc = store_definition(own->xml, to, own->disks, xml, e);
+    rc = store_sanitize_definition(own->xml, to, own->disks, xml, e);
     free(to);
     return rc;
 }
@@ -244,36 +244,36 @@ static int own_definition(const struct store *s, char **xml, struct err *e)
 int store_take_over(struct store *s, uint64_t point, char **xml, struct err *e)
 {
     struct layer *l = NULL;
-    int rc = s->lock >= 0 && !s->has->lost ? RC_OK : store_writable(s, e);
+    int rc = s->lock >= 0 && !s->has->lost ? RC_OK : store_check_writable(s, e);
 
     if (rc == RC_OK && s->has->own != NULL) {
         if (point != 0 && point != s->has->own->at.point) {
             return err_set(e, RC_REFUSED, "VM '%s' was already failed over to recovery point %" PRIu64,
                            s->name, s->has->own->at.point);
         }
-        return own_definition(s, xml, e);
+        return failover_definition(s, xml, e);
     }
     rc = rc == RC_OK ? store_flush(s, e) : rc;
     rc = rc == RC_OK ? find_point(s, point, &l, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
-    rc = make_own(s, l, e);
+    rc = create_failover_layer(s, l, e);
     if (rc != RC_OK) {
-        store_read_again(s);
+        store_reload(s);
         return rc;
     }
-    store_count(s);
-    store_sweep(s);
-    return own_definition(s, xml, e);
+    store_update_points(s);
+    store_delete_unused(s);
+    return failover_definition(s, xml, e);
 }
 
-static int check_off(const struct store *s, const struct layer *own, struct err *e)
+static int check_images_unused(const struct store *s, const struct layer *own, struct err *e)
 {
     char path[STORE_PATH];
 
     for (unsigned i = 0; i < own->disks; i++) {
-        store_image(s, &own->disk[i], path);
+        store_image_path(s, &own->disk[i], path);
         if (imagelock_is_written(path) == 1) {
             (void)err_set(e, RC_BUSY, "VM '%s' is still running at this site and has '%s' open for writing",
                           s->name, path);
@@ -285,7 +285,7 @@ static int check_off(const struct store *s, const struct layer *own, struct err 
 }
 
 /* Recreates overlays that a storage migration has deleted. Their backing recovery point is still here. */
-static int replace_missing(const struct store *s, const struct layer *own, struct err *e)
+static int recreate_missing_overlays(const struct store *s, const struct layer *own, struct err *e)
 {
     const struct layer *l = store_layer(s, own->at.point);
     char path[STORE_PATH], below[64];
@@ -294,10 +294,10 @@ static int replace_missing(const struct store *s, const struct layer *own, struc
     for (unsigned i = 0; i < own->disks && rc == RC_OK; i++) {
         const struct layer_disk *base = layer_find(l, own->disk[i].name);
 
-        store_image(s, &own->disk[i], path);
+        store_image_path(s, &own->disk[i], path);
         if (base != NULL && access(path, F_OK) < 0 && errno == ENOENT) {
             (void)snprintf(below, sizeof below, "%s.%u.qcow2", base->name, base->image);
-            rc = image_make(path, own->disk[i].size, below, e);
+            rc = image_create(path, own->disk[i].size, below, e);
         }
     }
     return rc;
@@ -307,16 +307,16 @@ static int replace_missing(const struct store *s, const struct layer *own, struc
  * dropped. */
 int store_receive_again(struct store *s, struct err *e)
 {
-    struct store_has *h = s->has;
+    struct store_index *h = s->has;
     struct layer *own = h->own;
     uint64_t highest = 0;
     int rc;
 
     if (own == NULL || s->lock < 0 || h->lost) {
-        return store_writable(s, e);
+        return store_check_writable(s, e);
     }
-    rc = check_off(s, own, e);
-    rc = rc == RC_OK ? replace_missing(s, own, e) : rc;
+    rc = check_images_unused(s, own, e);
+    rc = rc == RC_OK ? recreate_missing_overlays(s, own, e) : rc;
     if (rc != RC_OK) {
         return rc;
     }
@@ -332,11 +332,11 @@ int store_receive_again(struct store *s, struct err *e)
     s->state = STORE_RECEIVING;
     rc = store_save(s, e);
     if (rc != RC_OK) {
-        store_read_again(s);
+        store_reload(s);
         return rc;
     }
-    store_count(s);
-    store_sweep(s);
+    store_update_points(s);
+    store_delete_unused(s);
     return RC_OK;
 }
 
@@ -348,11 +348,11 @@ int store_receive_again(struct store *s, struct err *e)
  * (H3). */
 static int find_format(const char *file, const char **format, struct err *e)
 {
-    struct image_below below;
+    struct image_backing below;
     struct qcow2 q;
 
     *format = qcow2_read(file, &q, NULL) == RC_OK ? "qcow2" : "raw";
-    if (strcmp(*format, "qcow2") == 0 && (image_read(file, *format, &below) != 0 || !below.whole)) {
+    if (strcmp(*format, "qcow2") == 0 && (image_read_backing(file, *format, &below) != 0 || !below.whole)) {
         (void)err_set(e, RC_REFUSED, "image '%s' depends on a backing file or an external data file", file);
         err_hint(e, "on the system that the image came from, merge the files with qemu-img convert -O qcow2");
         return RC_REFUSED;
@@ -383,7 +383,7 @@ static int copy_image(const struct store *s, const char *file, const char *forma
     if (rc == RC_OK && !known) {
         rc = err_set(e, RC_FAILED, "qemu-img did not report the size of disk '%s'", file);
     }
-    rc = rc == RC_OK ? store_room(s, bytes, e) : rc;
+    rc = rc == RC_OK ? store_check_space(s, bytes, e) : rc;
     return rc != RC_OK ? rc
                        : program_run((const char *const[]){"qemu-img", "convert", "-q", "-f", format, "-O",
                                                            "qcow2", file, path, NULL},
@@ -391,9 +391,9 @@ static int copy_image(const struct store *s, const char *file, const char *forma
 }
 
 /* Returns the layer of the incomplete point, and creates it if there is none. */
-static struct layer *unfinished(const struct store *s)
+static struct layer *ensure_unfinished_layer(const struct store *s)
 {
-    struct layer *l = store_unfinished(s);
+    struct layer *l = store_unfinished_layer(s);
 
     if (l == NULL && (l = calloc(1, sizeof *l)) != NULL) {
         s->has->layer[s->has->layers++] = l;
@@ -401,9 +401,9 @@ static struct layer *unfinished(const struct store *s)
     return l;
 }
 
-static int put_disk(struct store *s, const char *name, uint32_t image, uint64_t size, struct err *e)
+static int add_seeded_disk(struct store *s, const char *name, uint32_t image, uint64_t size, struct err *e)
 {
-    struct layer *l = unfinished(s);
+    struct layer *l = ensure_unfinished_layer(s);
     unsigned i = 0;
 
     while (l != NULL && i < l->disks && strcmp(l->disk[i].name, name) != 0) {
@@ -426,20 +426,20 @@ static int put_disk(struct store *s, const char *name, uint32_t image, uint64_t 
 
 bool store_has_disk(const struct store *s, const char *disk)
 {
-    return layer_find(store_unfinished(s), disk) != NULL || layer_find(store_layer(s, 0), disk) != NULL;
+    return layer_find(store_unfinished_layer(s), disk) != NULL || layer_find(store_layer(s, 0), disk) != NULL;
 }
 
 int store_seed(struct store *s, const char *disk, const char *file, struct err *e)
 {
-    return store_seed_own(s, disk, file, NULL, e);
+    return store_seed_trusted(s, disk, file, NULL, e);
 }
 
-int store_seed_own(struct store *s, const char *disk, const char *file, const char *format, struct err *e)
+int store_seed_trusted(struct store *s, const char *disk, const char *file, const char *format, struct err *e)
 {
     struct layer_disk to = {.size = 0};
     char path[STORE_PATH];
     struct qcow2 q;
-    int rc = store_writable(s, e);
+    int rc = store_check_writable(s, e);
 
     if (rc == RC_OK && s->newest != 0) {
         rc = err_set(e, RC_REFUSED,
@@ -447,7 +447,7 @@ int store_seed_own(struct store *s, const char *disk, const char *file, const ch
                      "of the disks",
                      s->name);
     }
-    if (rc == RC_OK && (!store_is_disk(disk) || strlen(disk) >= sizeof to.name)) {
+    if (rc == RC_OK && (!store_is_valid_disk_name(disk) || strlen(disk) >= sizeof to.name)) {
         rc = err_set(e, RC_BAD_INPUT, "'%.40s' is not a valid disk name (for example vda)", disk);
     }
     rc = rc == RC_OK ? store_flush(s, e) : rc;
@@ -456,15 +456,15 @@ int store_seed_own(struct store *s, const char *disk, const char *file, const ch
     }
     to.image = s->has->image++;
     (void)snprintf(to.name, sizeof to.name, "%s", disk);
-    store_image(s, &to, path);
+    store_image_path(s, &to, path);
     rc = copy_image(s, file, format, path, e);
     rc = rc == RC_OK ? qcow2_read(path, &q, e) : rc;
-    rc = rc == RC_OK ? put_disk(s, disk, to.image, q.size, e) : rc;
+    rc = rc == RC_OK ? add_seeded_disk(s, disk, to.image, q.size, e) : rc;
     if (rc != RC_OK) {
-        store_read_again(s);
+        store_reload(s);
     }
-    store_count(s);
-    store_sweep(s);
+    store_update_points(s);
+    store_delete_unused(s);
     return rc;
 }
 
@@ -480,7 +480,7 @@ int store_seed_own(struct store *s, const char *disk, const char *file, const ch
 #define LOCK   "store.lock" /* kept, because a process may be waiting for it */
 #define WISHES ".wishes"    /* see failover_request.h; polled only on the configured volume */
 
-bool store_follow(const char *folder, char out[STORE_PATH])
+bool store_find_moved_dir(const char *folder, char out[STORE_PATH])
 {
     char path[STORE_PATH + 16];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -492,7 +492,7 @@ bool store_follow(const char *folder, char out[STORE_PATH])
     return moved;
 }
 
-static int lead(const char *from, const char *to, struct err *e)
+static int write_moved_pointer(const char *from, const char *to, struct err *e)
 {
     char path[STORE_PATH + 16];
 
@@ -502,14 +502,14 @@ static int lead(const char *from, const char *to, struct err *e)
 
 /* Links the new volume's request directory to the one on the site's configured volume. The failover
  * command writes next to the replica, but the replicator polls only the configured volume. */
-static int share_wishes(const char *home, const char *to, struct err *e)
+static int link_requests_dir(const char *home, const char *to, struct err *e)
 {
     char site[STORE_PATH], there[STORE_PATH + 16], here[STORE_PATH + 16];
     int rc;
 
-    store_site(home, site);
+    store_site_dir(home, site);
     (void)snprintf(there, sizeof there, "%s/" WISHES, site);
-    store_site(to, site);
+    store_site_dir(to, site);
     (void)snprintf(here, sizeof here, "%s/" WISHES, site);
     if (strcmp(there, here) == 0) {
         return RC_OK;
@@ -525,7 +525,7 @@ static int share_wishes(const char *home, const char *to, struct err *e)
 
 static int check_move(const struct store *s, const char *volume, const char *to, struct err *e)
 {
-    int rc = store_writable(s, e);
+    int rc = store_check_writable(s, e);
 
     if (rc != RC_OK) {
         return rc;
@@ -549,7 +549,7 @@ static int check_move(const struct store *s, const char *volume, const char *to,
                          s->name);
 }
 
-static int copy_folder(const struct store *s, const char *to, struct err *e)
+static int copy_directory(const struct store *s, const char *to, struct err *e)
 {
     struct store there = *s;
     char all[STORE_PATH + 8];
@@ -557,14 +557,14 @@ static int copy_folder(const struct store *s, const char *to, struct err *e)
 
     (void)snprintf(there.folder, sizeof there.folder, "%s", to);
     (void)snprintf(all, sizeof all, "%s/.", s->folder);
-    rc = rc == RC_OK ? lead(to, s->folder, e) : rc; /* until the copy is complete */
-    rc = rc == RC_OK ? store_volume_room(&there, store_folder_bytes(s->folder), e) : rc;
+    rc = rc == RC_OK ? write_moved_pointer(to, s->folder, e) : rc; /* until the copy is complete */
+    rc = rc == RC_OK ? store_check_volume_space(&there, store_dir_bytes(s->folder), e) : rc;
     rc =
         rc == RC_OK ? program_run((const char *const[]){"cp", "-a", "--reflink=auto", all, to, NULL}, e) : rc;
     return rc == RC_OK ? program_run((const char *const[]){"sync", "-f", to, NULL}, e) : rc;
 }
 
-static void clear_folder(const char *folder)
+static void clear_directory(const char *folder)
 {
     AUTO_CLOSEDIR DIR *d = opendir(folder);
     char path[STORE_PATH + 300];
@@ -578,7 +578,7 @@ static void clear_folder(const char *folder)
     }
 }
 
-static void drop_folder(const char *to)
+static void drop_directory(const char *to)
 {
     static const char *const left[] = {LOCK, MOVED};
     char path[STORE_PATH + 16];
@@ -603,12 +603,12 @@ int store_move(struct store *s, const char *volume, const char *home, struct err
     if (rc != RC_OK) {
         return rc;
     }
-    rc = copy_folder(s, to, e);
-    rc = rc == RC_OK ? share_wishes(home, to, e) : rc;
+    rc = copy_directory(s, to, e);
+    rc = rc == RC_OK ? link_requests_dir(home, to, e) : rc;
     if (rc != RC_OK) {
-        clear_folder(to);
+        clear_directory(to);
         if (strcmp(to, home) != 0) { /* home must keep pointing to the replica */
-            drop_folder(to);
+            drop_directory(to);
         }
         return rc;
     }
@@ -617,12 +617,12 @@ int store_move(struct store *s, const char *volume, const char *home, struct err
     if (unlink(path) < 0) {
         return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
     }
-    rc = lead(s->folder, to, e);
+    rc = write_moved_pointer(s->folder, to, e);
     if (rc == RC_OK && strcmp(home, to) != 0) {
-        rc = lead(home, to, e);
+        rc = write_moved_pointer(home, to, e);
     }
     if (rc == RC_OK) {
-        clear_folder(s->folder);
+        clear_directory(s->folder);
     }
     return rc;
 }

@@ -28,7 +28,7 @@ struct layer {
 };
 
 /* A delta that has been received but not yet applied to the images. */
-struct waiting {
+struct pending_delta {
     uint64_t point, base, bytes;
     uint32_t part;
     bool last, quiesced;
@@ -40,13 +40,13 @@ struct test_copy {
     uint64_t point;
 };
 
-struct store_has {
+struct store_index {
     struct layer *layer[STORE_LAYERS_MAX]; /* owned; bottom layer first */
     unsigned layers;
     struct layer *own; /* owned; the VM's overlays after a failover; `at` is their base point */
     uint32_t image;    /* the number for the next image file */
     struct test_copy test[STORE_TESTS_MAX];
-    struct waiting waiting[STORE_WAITING_MAX]; /* in the order to apply them */
+    struct pending_delta waiting[STORE_WAITING_MAX]; /* in the order to apply them */
     unsigned waitings;
     bool lost; /* replica.json could not be reloaded after an error */
 };
@@ -59,38 +59,38 @@ struct placed_disk {
 /* ---- store.c ---- */
 int store_save(struct store *s, struct err *e);
 /* Reloads replica.json after an error, which discards all unsaved changes. */
-void store_read_again(struct store *s);
+void store_reload(struct store *s);
 void store_drop_layer(struct store *s, unsigned i); /* does not delete its images */
 void layer_free(struct layer *l);
 const struct layer_disk *layer_find(const struct layer *l, const char *disk);
 /* Gets VOLUME/replicas/SITE from a replica's directory. */
-void store_site(const char *folder, char out[STORE_PATH]);
+void store_site_dir(const char *folder, char out[STORE_PATH]);
 void store_path(const struct store *s, char out[STORE_PATH], const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-void store_image(const struct store *s, const struct layer_disk *d, char out[STORE_PATH]);
+void store_image_path(const struct store *s, const struct layer_disk *d, char out[STORE_PATH]);
 /* Recomputes the list of points, `newest`, `coming` and `parts`. */
-void store_count(struct store *s);
+void store_update_points(struct store *s);
 /* Returns RC_REFUSED if the VM has failed over or the store is open read-only. */
-int store_writable(const struct store *s, struct err *e);
+int store_check_writable(const struct store *s, struct err *e);
 /* Returns the top layer if its point is incomplete, or NULL. */
-struct layer *store_unfinished(const struct store *s);
+struct layer *store_unfinished_layer(const struct store *s);
 /* Returns the layer of a point (0 for the newest applied one), or NULL. */
 struct layer *store_layer(const struct store *s, uint64_t point);
 /* Returns the VM's definition at this layer, or NULL if none has been received. */
 const char *store_xml_at(const struct store *s, const struct layer *l);
 /* Deletes the files that are no longer needed. */
-void store_sweep(struct store *s);
+void store_delete_unused(struct store *s);
 
 /* ---- store_take.c ---- */
 /* True if the name has only lowercase letters and digits, and so is safe in a file name. */
-bool store_is_disk(const char *name);
+bool store_is_valid_disk_name(const char *name);
 /* Checks that `bytes` more fit on the volume and within the site's quota. */
-int store_room(const struct store *s, uint64_t bytes, struct err *e);
-/* Like store_room(), without the quota. */
-int store_volume_room(const struct store *s, uint64_t bytes, struct err *e);
+int store_check_space(const struct store *s, uint64_t bytes, struct err *e);
+/* Like store_check_space(), without the quota. */
+int store_check_volume_space(const struct store *s, uint64_t bytes, struct err *e);
 
 /* Returns the disk space used by the files below a directory. */
-uint64_t store_folder_bytes(const char *folder);
+uint64_t store_dir_bytes(const char *folder);
 
 /* ---- store_copy.c ---- */
 /* Lists the images of a point for reading or, after a failover, the VM's own overlays. `to` must hold
@@ -98,7 +98,7 @@ uint64_t store_folder_bytes(const char *folder);
 int store_images(struct store *s, uint64_t point, struct placed_disk *to, unsigned *disks, const char **xml,
                  struct err *e);
 /* Gets the new location of a replica that has moved out of `folder`. Returns false if it has not moved. */
-bool store_follow(const char *folder, char out[STORE_PATH]);
+bool store_find_moved_dir(const char *folder, char out[STORE_PATH]);
 
 /* ---- store_apply.c ---- */
 /* Applies all pending deltas to the images. */
@@ -108,12 +108,12 @@ int store_flush(struct store *s, struct err *e);
 struct domain;
 /* Restores the firmware state from these images into the VM's firmware directory on the volume. `d` is the
  * VM's future definition, with its name, its UUID and its disks on that volume. */
-int store_firmware(const struct placed_disk *disk, unsigned disks, const struct domain *d,
-                   const char *volume_dir, struct err *e);
+int store_restore_firmware(const struct placed_disk *disk, unsigned disks, const struct domain *d,
+                           const char *volume_dir, struct err *e);
 
 /* ---- definition.c ---- */
 /* Sanitizes a definition from another site, and points it at these disks. The caller owns *out. */
-int store_definition(const char *xml, const struct placed_disk *disk, unsigned disks, char **out,
-                     struct err *e);
+int store_sanitize_definition(const char *xml, const struct placed_disk *disk, unsigned disks, char **out,
+                              struct err *e);
 
 #endif

@@ -32,7 +32,7 @@
 #define PLACE "/.clusterd" /* where clusterd expects it (core/apply/job.c) */
 
 /* Returns RC_REFUSED unless the failover request with this number is pending. */
-static int store_check_wish(const struct store *s, uint64_t wish, struct err *e)
+static int check_request_pending(const struct store *s, uint64_t wish, struct err *e)
 {
     if (s->wanted == WANTED_NOT || s->wish != wish) {
         return err_set(e, RC_REFUSED, "the planned failover of VM '%s' was cancelled (H1)", s->name);
@@ -40,7 +40,7 @@ static int store_check_wish(const struct store *s, uint64_t wish, struct err *e)
     return RC_OK;
 }
 
-static void name_it(const struct store *s, const char *end, char path[STORE_PATH])
+static void memory_file_path(const struct store *s, const char *end, char path[STORE_PATH])
 {
     store_path(s, path, "memory.%" PRIu64 "%s", s->wish, end);
 }
@@ -48,30 +48,30 @@ static void name_it(const struct store *s, const char *end, char path[STORE_PATH
 int store_memory_offer(struct store *s, uint64_t wish, uint64_t bytes, char path[4096], uint64_t *at,
                        struct err *e)
 {
-    int rc = store_check_wish(s, wish, e);
+    int rc = check_request_pending(s, wish, e);
     struct stat st;
 
     *at = 0;
     if (rc != RC_OK) {
         return rc;
     }
-    name_it(s, "", path);
+    memory_file_path(s, "", path);
     if (stat(path, &st) == 0) {
         *at = bytes; /* already stored; the "done" reply was lost */
         return RC_OK;
     }
-    name_it(s, ".part", path);
+    memory_file_path(s, ".part", path);
     if (lstat(path, &st) == 0 && (uint64_t)st.st_size <= bytes) {
         *at = (uint64_t)st.st_size;
     } else if (unlink(path) < 0 && errno != ENOENT) {
         return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
     }
-    return store_room(s, bytes - *at, e);
+    return store_check_space(s, bytes - *at, e);
 }
 
-int store_memory_take(struct store *s, uint64_t wish, const char *sum, struct err *e)
+int store_memory_commit(struct store *s, uint64_t wish, const char *sum, struct err *e)
 {
-    int rc = store_check_wish(s, wish, e);
+    int rc = check_request_pending(s, wish, e);
     char part[STORE_PATH], path[STORE_PATH];
 
     if (rc == RC_OK && strlen(sum) != sizeof s->memory - 1) {
@@ -80,8 +80,8 @@ int store_memory_take(struct store *s, uint64_t wish, const char *sum, struct er
     if (rc != RC_OK) {
         return rc;
     }
-    name_it(s, ".part", part);
-    name_it(s, "", path);
+    memory_file_path(s, ".part", part);
+    memory_file_path(s, "", path);
     if (rename(part, path) < 0 && (errno != ENOENT || access(path, F_OK) < 0)) {
         return err_set(e, RC_IO, "cannot store '%s': %s", path, strerror(errno));
     }
@@ -90,21 +90,21 @@ int store_memory_take(struct store *s, uint64_t wish, const char *sum, struct er
 }
 
 /* Deletes the received memory. The caller must save the store. */
-static void store_memory_forget(struct store *s)
+static void delete_received_memory(struct store *s)
 {
     char path[STORE_PATH];
 
     s->memory[0] = '\0';
-    name_it(s, ".part", path);
+    memory_file_path(s, ".part", path);
     (void)unlink(path);
-    name_it(s, "", path);
+    memory_file_path(s, "", path);
     (void)unlink(path);
 }
 
 /* ---- installing the memory after a failover ---- */
 
 /* Builds the path VOLUME/.clusterd/UUID.save, and creates its directory. */
-static int name_place(const struct store *s, char out[STORE_PATH], struct err *e)
+static int saved_state_path(const struct store *s, char out[STORE_PATH], struct err *e)
 {
     const char *of_volume = strstr(s->folder, "/replicas/");
     int rc;
@@ -117,7 +117,8 @@ static int name_place(const struct store *s, char out[STORE_PATH], struct err *e
 }
 
 /* Fills in the metadata that ties the saved state to the VM and its disks at this site. */
-static int describe(const struct store *s, const char *path, const char *xml, struct state *st, struct err *e)
+static int fill_saved_state_meta(const struct store *s, const char *path, const char *xml, struct state *st,
+                                 struct err *e)
 {
     CLEANUP(domain_fini) struct domain d = {.tree = NULL};
     time_t now = time(NULL);
@@ -150,7 +151,7 @@ static int write_meta(const struct state *st, const char *place, struct err *e)
 }
 
 /* True if an earlier call has installed the saved state and no restore has consumed it. */
-static bool is_placed(const struct store *s, const char *place)
+static bool is_saved_state_installed(const struct store *s, const char *place)
 {
     char path[STORE_PATH + 8];
     CLEANUP(buf_fini) struct buf b = BUF_INIT;
@@ -172,13 +173,13 @@ int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct e
     if (s->memory[0] == '\0') {
         return RC_OK;
     }
-    name_it(s, "", path);
-    rc = name_place(s, place, e);
+    memory_file_path(s, "", path);
+    rc = saved_state_path(s, place, e);
     if (rc != RC_OK || access(path, F_OK) < 0) {
-        *tag = rc == RC_OK && is_placed(s, place) ? s->wish : 0;
+        *tag = rc == RC_OK && is_saved_state_installed(s, place) ? s->wish : 0;
         return rc;
     }
-    rc = describe(s, path, xml, &st, e);
+    rc = fill_saved_state_meta(s, path, xml, &st, e);
     rc = rc == RC_OK ? write_meta(&st, place, e) : rc;
     if (rc == RC_OK && rename(path, place) < 0) {
         rc = err_set(e, RC_IO, "cannot move '%s' to '%s': %s", path, place, strerror(errno));
@@ -189,22 +190,22 @@ int store_memory_place(struct store *s, const char *xml, uint64_t *tag, struct e
 
 /* ---- the failover request ---- */
 
-static int become(struct store *s, enum store_wanted wanted, struct err *e)
+static int set_failover_state(struct store *s, enum store_failover_state wanted, struct err *e)
 {
     int rc;
 
     s->wanted = wanted;
     rc = store_save(s, e);
     if (rc != RC_OK) {
-        store_read_again(s);
+        store_reload(s);
     }
     return rc;
 }
 
-int store_wish(struct store *s, struct err *e)
+int store_request_failover(struct store *s, struct err *e)
 {
     uint64_t ms;
-    int rc = store_writable(s, e);
+    int rc = store_check_writable(s, e);
 
     if (rc != RC_OK || s->wanted != WANTED_NOT) {
         return rc;
@@ -213,16 +214,16 @@ int store_wish(struct store *s, struct err *e)
         return err_set(e, RC_NOT_FOUND, "the replica of VM '%s' has no complete recovery point yet", s->name);
     }
     ms = (uint64_t)realtime_ms();
-    store_memory_forget(s);
+    delete_received_memory(s);
     s->wish = ms > s->wish ? ms : s->wish + 1; /* numbers are never reused */
-    return become(s, WANTED, e);
+    return set_failover_state(s, WANTED, e);
 }
 
-int store_give(struct store *s, uint64_t wish, const struct store_gift *g, struct err *e)
+int store_record_release(struct store *s, uint64_t wish, const struct store_release *g, struct err *e)
 {
-    int rc = store_writable(s, e);
+    int rc = store_check_writable(s, e);
 
-    rc = rc == RC_OK ? store_check_wish(s, wish, e) : rc;
+    rc = rc == RC_OK ? check_request_pending(s, wish, e) : rc;
     if (rc != RC_OK || s->wanted == WANTED_GIVEN) {
         return rc;
     }
@@ -231,27 +232,27 @@ int store_give(struct store *s, uint64_t wish, const struct store_gift *g, struc
                        s->name);
     }
     if (!g->memory) { /* the primary site has discarded it */
-        store_memory_forget(s);
+        delete_received_memory(s);
     }
     s->ran = g->ran;
     s->still_ms = g->still_ms;
-    return become(s, WANTED_GIVEN, e);
+    return set_failover_state(s, WANTED_GIVEN, e);
 }
 
-int store_call_off(struct store *s, struct err *e)
+int store_cancel_failover(struct store *s, struct err *e)
 {
-    int rc = store_writable(s, e);
+    int rc = store_check_writable(s, e);
 
     if (rc != RC_OK || s->wanted == WANTED_NOT) {
         return rc;
     }
-    store_memory_forget(s);
-    return become(s, WANTED_NOT, e);
+    delete_received_memory(s);
+    return set_failover_state(s, WANTED_NOT, e);
 }
 
-int store_check_given(const struct store *s, uint64_t wish, struct err *e)
+int store_check_released(const struct store *s, uint64_t wish, struct err *e)
 {
-    int rc = s->state == STORE_TAKEN_OVER ? RC_OK : store_check_wish(s, wish, e);
+    int rc = s->state == STORE_TAKEN_OVER ? RC_OK : check_request_pending(s, wish, e);
 
     if (rc == RC_OK && s->state != STORE_TAKEN_OVER && s->wanted != WANTED_GIVEN) {
         rc = err_set(e, RC_REFUSED,
@@ -262,7 +263,7 @@ int store_check_given(const struct store *s, uint64_t wish, struct err *e)
     return rc;
 }
 
-int store_note_terms(struct store *s, uint32_t keep, const struct store_terms *t, struct err *e)
+int store_update_settings(struct store *s, uint32_t keep, const struct store_settings *t, struct err *e)
 {
     bool same = s->keep == keep && strcmp(s->terms.priority, t->priority) == 0 &&
                 s->terms.every_ms == t->every_ms && s->terms.limit == t->limit;

@@ -33,7 +33,7 @@
 #define PART_OF_TIME 100
 #define LEAST_MS     5000
 
-static uint64_t size_of_folder(int at, const char *name)
+static uint64_t directory_size(int at, const char *name)
 {
     int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
     AUTO_CLOSEDIR DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
@@ -46,18 +46,18 @@ static uint64_t size_of_folder(int at, const char *name)
             strcmp(f->d_name, "..") == 0) {
             continue;
         }
-        sum += S_ISDIR(st.st_mode) ? size_of_folder(fd, f->d_name) : (uint64_t)st.st_blocks * 512;
+        sum += S_ISDIR(st.st_mode) ? directory_size(fd, f->d_name) : (uint64_t)st.st_blocks * 512;
     }
     return sum;
 }
 
-uint64_t store_folder_bytes(const char *folder)
+uint64_t store_dir_bytes(const char *folder)
 {
-    return size_of_folder(AT_FDCWD, folder);
+    return directory_size(AT_FDCWD, folder);
 }
 
 /* Returns the cached space used by all of the site's replicas, then adds `more` to the cache. */
-static uint64_t site_takes(const struct store *s, uint64_t more)
+static uint64_t site_used_bytes(const struct store *s, uint64_t more)
 {
     static char counted[STORE_PATH];
     static uint64_t takes;
@@ -65,9 +65,9 @@ static uint64_t site_takes(const struct store *s, uint64_t more)
     char site[STORE_PATH];
     long now = ocf_now_ms();
 
-    store_site(s->folder, site);
+    store_site_dir(s->folder, site);
     if (strcmp(site, counted) != 0 || now >= next_ms) {
-        takes = store_folder_bytes(site);
+        takes = store_dir_bytes(site);
         (void)snprintf(counted, sizeof counted, "%s", site);
         next_ms = ocf_now_ms();
         next_ms += LEAST_MS + (next_ms - now) * PART_OF_TIME;
@@ -76,7 +76,7 @@ static uint64_t site_takes(const struct store *s, uint64_t more)
     return takes - more;
 }
 
-int store_volume_room(const struct store *s, uint64_t bytes, struct err *e)
+int store_check_volume_space(const struct store *s, uint64_t bytes, struct err *e)
 {
     struct statvfs fs;
     uint64_t left;
@@ -104,9 +104,9 @@ int store_volume_room(const struct store *s, uint64_t bytes, struct err *e)
     return RC_REFUSED;
 }
 
-int store_room(const struct store *s, uint64_t bytes, struct err *e)
+int store_check_space(const struct store *s, uint64_t bytes, struct err *e)
 {
-    uint64_t takes = s->limit != 0 ? site_takes(s, bytes) : 0;
+    uint64_t takes = s->limit != 0 ? site_used_bytes(s, bytes) : 0;
 
     if (s->limit != 0 && (bytes > s->limit || takes > s->limit - bytes)) {
         (void)err_set(e, RC_REFUSED,
@@ -116,13 +116,13 @@ int store_room(const struct store *s, uint64_t bytes, struct err *e)
                     "accept NAME --volume VOLUME --share SIZE");
         return RC_REFUSED;
     }
-    return store_volume_room(s, bytes, e);
+    return store_check_volume_space(s, bytes, e);
 }
 
 /* ---- the order of deltas ---- */
 
 /* True if this part has already been stored. Points and their parts always arrive in order. */
-static bool is_here(const struct store *s, uint64_t point, uint32_t part)
+static bool is_already_stored(const struct store *s, uint64_t point, uint32_t part)
 {
     return (point != 0 && point <= s->newest) || (point == s->coming && part < s->parts);
 }
@@ -147,7 +147,7 @@ static int check_order(const struct store *s, uint64_t point, uint64_t base, uin
     return RC_REFUSED;
 }
 
-static void name_part(const struct store *s, uint64_t point, uint32_t part, char path[STORE_PATH])
+static void part_file_path(const struct store *s, uint64_t point, uint32_t part, char path[STORE_PATH])
 {
     store_path(s, path, "%" PRIu64 ".%" PRIu32 ".part", point, part);
 }
@@ -155,18 +155,18 @@ static void name_part(const struct store *s, uint64_t point, uint32_t part, char
 int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, uint64_t bytes,
                 char path[4096], uint64_t *at, struct err *e)
 {
-    int rc = store_writable(s, e);
+    int rc = store_check_writable(s, e);
     struct stat st;
 
     *at = 0;
-    name_part(s, point, part, path);
-    if (rc == RC_OK && is_here(s, point, part)) {
+    part_file_path(s, point, part, path);
+    if (rc == RC_OK && is_already_stored(s, point, part)) {
         *at = bytes; /* already stored; the "done" reply was lost */
         return RC_OK;
     }
     if (rc == RC_OK &&
         s->wanted == WANTED_GIVEN) { /* an operator has forced a start at the primary site (H1) */
-        rc = store_call_off(s, e);
+        rc = store_cancel_failover(s, e);
     }
     if (rc == RC_OK && (bytes == 0 || bytes > STORE_DELTA_MAX)) {
         rc = err_set(e, RC_REFUSED,
@@ -189,12 +189,12 @@ int store_offer(struct store *s, uint64_t point, uint64_t base, uint32_t part, u
     } else if (unlink(path) < 0 && errno != ENOENT) {
         return err_set(e, RC_IO, "cannot remove '%s': %s", path, strerror(errno));
     }
-    return store_room(s, bytes - *at, e);
+    return store_check_space(s, bytes - *at, e);
 }
 
 /* ---- validating a delta ---- */
 
-bool store_is_disk(const char *name)
+bool store_is_valid_disk_name(const char *name)
 {
     size_t n = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789");
 
@@ -206,7 +206,7 @@ static int check_disks(const struct delta_head *h, struct err *e)
     for (unsigned i = 0; i < h->disks; i++) {
         const struct delta_disk *d = &h->disk[i];
 
-        if (!store_is_disk(d->name)) {
+        if (!store_is_valid_disk_name(d->name)) {
             return err_set(e, RC_BAD_INPUT,
                            "a disk name in the received changes is invalid: only lowercase letters and "
                            "digits are allowed");
@@ -230,7 +230,8 @@ static int check_disks(const struct delta_head *h, struct err *e)
 }
 
 /* Validates all extents, and sums the space that they will need in the images. */
-static int read_through(struct delta_reader *r, const struct delta_head *h, uint64_t *bytes, struct err *e)
+static int validate_extents(struct delta_reader *r, const struct delta_head *h, uint64_t *bytes,
+                            struct err *e)
 {
     struct delta_extent x;
     int rc;
@@ -247,8 +248,8 @@ static int read_through(struct delta_reader *r, const struct delta_head *h, uint
     return rc;
 }
 
-static int judge(const struct store *s, int fd, uint64_t point, uint32_t part, struct waiting *w,
-                 struct err *e)
+static int validate_delta(const struct store *s, int fd, uint64_t point, uint32_t part,
+                          struct pending_delta *w, struct err *e)
 {
     static struct delta_head h;
     AUTO_DELTA struct delta_reader *r = NULL;
@@ -257,7 +258,7 @@ static int judge(const struct store *s, int fd, uint64_t point, uint32_t part, s
     if (rc != RC_OK) {
         return rc;
     }
-    *w = (struct waiting){h.point, h.base, 0, h.part, h.last, h.quiesced, h.time_ms};
+    *w = (struct pending_delta){h.point, h.base, 0, h.part, h.last, h.quiesced, h.time_ms};
     if (h.point != point || h.part != part) {
         rc = err_set(e, RC_BAD_INPUT,
                      "received the wrong file of disk changes: it contains part %" PRIu32
@@ -266,28 +267,29 @@ static int judge(const struct store *s, int fd, uint64_t point, uint32_t part, s
     }
     rc = rc == RC_OK ? check_order(s, h.point, h.base, h.part, e) : rc;
     rc = rc == RC_OK ? check_disks(&h, e) : rc;
-    rc = rc == RC_OK ? read_through(r, &h, &w->bytes, e) : rc;
-    return rc == RC_OK ? store_room(s, w->bytes, e) : rc;
+    rc = rc == RC_OK ? validate_extents(r, &h, &w->bytes, e) : rc;
+    return rc == RC_OK ? store_check_space(s, w->bytes, e) : rc;
 }
 
 /* ---- storing a delta ---- */
 
 /* Deletes the parts of an abandoned point, if the next point starts over from another base. */
-static void forget_parts(struct store *s, const struct waiting *next)
+static void drop_abandoned_parts(struct store *s, const struct pending_delta *next)
 {
-    struct store_has *h = s->has;
+    struct store_index *h = s->has;
     char path[STORE_PATH];
 
     while (next->part == 0 && next->base != s->coming && h->waitings > 0 &&
            h->waiting[h->waitings - 1].point == s->coming) {
-        const struct waiting *w = &h->waiting[--h->waitings];
+        const struct pending_delta *w = &h->waiting[--h->waitings];
 
         store_path(s, path, "%" PRIu64 ".%" PRIu32 ".%" PRIu64 ".delta", w->point, w->part, w->bytes);
         (void)unlink(path);
     }
 }
 
-static int name_it(struct store *s, int fd, const char *path, const struct waiting *w, struct err *e)
+static int commit_delta_file(struct store *s, int fd, const char *path, const struct pending_delta *w,
+                             struct err *e)
 {
     char name[STORE_PATH];
 
@@ -298,44 +300,45 @@ static int name_it(struct store *s, int fd, const char *path, const struct waiti
     return files_sync_folder(name, e);
 }
 
-int store_take(struct store *s, uint64_t point, uint32_t part, struct err *e)
+int store_commit_delta(struct store *s, uint64_t point, uint32_t part, struct err *e)
 {
-    int rc = store_writable(s, e), fd;
+    int rc = store_check_writable(s, e), fd;
     char path[STORE_PATH];
-    struct waiting w;
+    struct pending_delta w;
 
-    if (rc != RC_OK || is_here(s, point, part)) {
+    if (rc != RC_OK || is_already_stored(s, point, part)) {
         return rc;
     }
-    name_part(s, point, part, path);
+    part_file_path(s, point, part, path);
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0) {
         return err_set(e, RC_IO, "cannot open '%s': %s", path, strerror(errno));
     }
-    rc = judge(s, fd, point, part, &w, e);
-    rc = rc == RC_OK ? name_it(s, fd, path, &w, e) : rc;
+    rc = validate_delta(s, fd, point, part, &w, e);
+    rc = rc == RC_OK ? commit_delta_file(s, fd, path, &w, e) : rc;
     (void)close(fd);
     if (rc != RC_OK) {
         err_wrap(e, "cannot store recovery point %" PRIu64 " of VM '%s'", point, s->name);
         (void)unlink(path);
         return rc;
     }
-    forget_parts(s, &w);
+    drop_abandoned_parts(s, &w);
     s->has->waiting[s->has->waitings++] = w;
-    store_count(s);
+    store_update_points(s);
     return RC_OK;
 }
 
-bool store_is_due(const struct store *s)
+bool store_is_apply_due(const struct store *s)
 {
     const struct layer *newest = store_layer(s, 0);
     uint64_t bytes = 0;
 
     for (unsigned i = 0; i < s->has->waitings; i++) {
-        const struct waiting *w = &s->has->waiting[i];
+        const struct pending_delta *w = &s->has->waiting[i];
 
         /* An hourly recovery point can be listed and chosen only once it is applied. */
-        if (w->last && s->keep > 0 && (newest == NULL || store_keeps(newest->at.time_ms, w->time_ms))) {
+        if (w->last && s->keep > 0 &&
+            (newest == NULL || store_is_first_of_hour(newest->at.time_ms, w->time_ms))) {
             return true;
         }
         bytes += w->bytes;

@@ -36,7 +36,7 @@ static bool name_is_plain(const char *s)
 
 /* Accepts corosync-qnetd only as a tie-breaker between two halves: ffsplit with one vote (A11). The lms
  * algorithm, or several votes, could give quorum to any minority. Source: corosync-qdevice(8). */
-static int read_arbiter(cmap_handle_t h, struct corosync_info *out, struct err *err)
+static int read_qnetd_settings(cmap_handle_t h, struct corosync_info *out, struct err *err)
 {
     char algorithm[64] = "ffsplit";
     uint32_t votes = 0;
@@ -85,7 +85,7 @@ static int refuse_settings(cmap_handle_t h, struct corosync_info *out, struct er
         return 0;
     }
     if (strcmp(device, "net") == 0) {
-        return read_arbiter(h, out, err);
+        return read_qnetd_settings(h, out, err);
     }
     (void)err_set(err, RC_REFUSED,
                   "corosync.conf has an unsupported quorum device ('quorum.device.model: %s')", device);
@@ -167,7 +167,7 @@ static int read_nodes(cmap_handle_t h, struct corosync_info *out, struct err *er
  * each create a cluster. wait_for_all applies after every loss of quorum, not only at startup. Source:
  * votequorum_readconfig() and are_we_quorate() in corosync.
  */
-static void read_votes(cmap_handle_t h, struct corosync_info *out)
+static void check_expected_votes(cmap_handle_t h, struct corosync_info *out)
 {
     uint32_t votes;
     uint8_t wait;
@@ -229,7 +229,7 @@ static int read_self(cmap_handle_t h, struct corosync_info *out, struct err *err
 
 /* Debian starts corosync on installation, with a sample configuration that lists only this host at a
  * loopback address. clusterd must not create a cluster from that configuration. */
-static int refuse_sample(const struct corosync_info *info, struct err *err)
+static int refuse_sample_config(const struct corosync_info *info, struct err *err)
 {
     if (strncmp(info->address, "127.", 4) != 0 && strcmp(info->address, "::1") != 0 &&
         strcmp(info->address, "localhost") != 0) {
@@ -265,13 +265,13 @@ int corosync_read_info(struct corosync_info *out, struct err *err)
     }
     if (rc == 0) {
         rc = read_nodes(h, out, err);
-        read_votes(h, out);
+        check_expected_votes(h, out);
     }
     if (rc == 0) {
         rc = read_self(h, out, err);
     }
     if (rc == 0) {
-        rc = refuse_sample(out, err);
+        rc = refuse_sample_config(out, err);
     }
     (void)cmap_finalize(h);
     return rc;

@@ -7,7 +7,7 @@
 
 /* timeout: how long the vote stays valid after clusterd exits, for example during a restart. sync_timeout:
  * how long corosync waits for the device's vote after a membership change; clusterd votes immediately. */
-#define OURS                                                                                                 \
+#define OUR_DEVICE_SECTION                                                                                   \
     "  device {\n    model: " QUORUM_DEVICE "\n    votes: 1\n    timeout: 5000\n    sync_timeout: 1000\n  "  \
     "}\n"
 
@@ -20,7 +20,7 @@ struct edit {
     bool ours, there, other; /* current device is ours; ours exists; another device exists */
 };
 
-static void end_of_device(struct edit *e)
+static void finish_device_section(struct edit *e)
 {
     if (!e->ours || e->wanted) {
         buf_raw(e->out, e->block.data, e->block.len);
@@ -46,7 +46,7 @@ static void edit_line(void *edit, const char *line, const char *end, unsigned de
     }
     if (closes && e->in_quorum && depth == 1) {
         if (e->wanted && !e->there && !e->other) {
-            buf_raw(e->out, OURS, sizeof OURS - 1);
+            buf_raw(e->out, OUR_DEVICE_SECTION, sizeof OUR_DEVICE_SECTION - 1);
             e->there = true;
         }
         e->in_quorum = false;
@@ -56,7 +56,7 @@ static void edit_line(void *edit, const char *line, const char *end, unsigned de
     }
     buf_raw(e->in_device ? &e->block : e->out, line, (size_t)(end - line));
     if (closes && e->in_device && depth == 2) {
-        end_of_device(e);
+        finish_device_section(e);
     }
 }
 

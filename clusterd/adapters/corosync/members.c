@@ -276,7 +276,7 @@ static void on_expect(void *ctx, unsigned votes)
 
 static void on_witness(void *ctx, bool there, bool vote)
 {
-    quorum_device_tell(((struct members *)ctx)->device, there, vote);
+    quorum_device_set_vote(((struct members *)ctx)->device, there, vote);
 }
 
 struct members *members_new(const char *path, uint32_t self)

@@ -31,16 +31,16 @@ struct quorum_device {
 
 /* ---- the thread ---- */
 
-struct wish {
+struct vote_request {
     bool there, vote, ends;
 };
 
-static struct wish get_wish(struct quorum_device *d)
+static struct vote_request get_vote_request(struct quorum_device *d)
 {
-    struct wish w;
+    struct vote_request w;
 
     g_mutex_lock(&d->lock);
-    w = (struct wish){d->there, d->vote, d->ends};
+    w = (struct vote_request){d->there, d->vote, d->ends};
     if (g_get_monotonic_time() > d->told_us + QUORUM_DEVICE_HELD_MS * G_GINT64_CONSTANT(1000)) {
         w.vote = false;
     }
@@ -48,7 +48,7 @@ static struct wish get_wish(struct quorum_device *d)
     return w;
 }
 
-static void drop(struct quorum_device *d)
+static void disconnect_corosync(struct quorum_device *d)
 {
     if (d->connected) {
         (void)votequorum_finalize(d->h);
@@ -57,7 +57,7 @@ static void drop(struct quorum_device *d)
 }
 
 /* Records corosync's result code. Returns true if the connection is still usable. */
-static bool goes_on(struct quorum_device *d, cs_error_t code)
+static bool record_result(struct quorum_device *d, cs_error_t code)
 {
     if (code == CS_ERR_TRY_AGAIN || code == CS_ERR_MESSAGE_ERROR) {
         return true; /* the ring has changed; a callback will follow */
@@ -70,12 +70,12 @@ static bool goes_on(struct quorum_device *d, cs_error_t code)
            code == CS_ERR_INVALID_PARAM;
 }
 
-static bool cast(struct quorum_device *d, bool vote)
+static bool cast_vote(struct quorum_device *d, bool vote)
 {
     cs_error_t code = votequorum_qdevice_poll(d->h, QUORUM_DEVICE, vote, d->ring);
 
     d->registered = d->registered && code != CS_ERR_NOT_EXIST;
-    return goes_on(d, code);
+    return record_result(d, code);
 }
 
 static void on_ring(votequorum_handle_t h, uint64_t context, votequorum_ring_id_t ring, uint32_t nodes,
@@ -90,7 +90,7 @@ static void on_ring(votequorum_handle_t h, uint64_t context, votequorum_ring_id_
         d->ring = ring;
         d->ring_known = true;
         if (d->registered) {
-            (void)cast(d, get_wish(d).vote);
+            (void)cast_vote(d, get_vote_request(d).vote);
         }
     }
 }
@@ -108,12 +108,12 @@ static bool connect_to_corosync(struct quorum_device *d)
         code = votequorum_trackstart(d->h, 0, CS_TRACK_CURRENT | CS_TRACK_CHANGES);
     }
     if (code != CS_OK) {
-        drop(d);
+        disconnect_corosync(d);
     }
     return code == CS_OK;
 }
 
-static bool take_part(struct quorum_device *d, bool vote)
+static bool register_and_vote(struct quorum_device *d, bool vote)
 {
     cs_error_t code;
 
@@ -127,23 +127,23 @@ static bool take_part(struct quorum_device *d, bool vote)
     if (!d->registered) {
         code = votequorum_qdevice_register(d->h, QUORUM_DEVICE);
         d->registered = code == CS_OK;
-        if (!goes_on(d, code)) {
+        if (!record_result(d, code)) {
             return false;
         }
     }
-    return !d->registered || !d->ring_known || cast(d, vote);
+    return !d->registered || !d->ring_known || cast_vote(d, vote);
 }
 
-static void leave(struct quorum_device *d)
+static void unregister_device(struct quorum_device *d)
 {
     if (d->registered) {
         (void)votequorum_qdevice_unregister(d->h, QUORUM_DEVICE);
     }
-    drop(d);
+    disconnect_corosync(d);
 }
 
 /* Blocks until the main loop wakes the thread, corosync sends a message, or the poll interval expires. */
-static void wait_for_news(struct quorum_device *d, bool there)
+static void wait_for_wakeup(struct quorum_device *d, bool there)
 {
     struct pollfd fd[2] = {{.fd = d->wake, .events = POLLIN}, {.fd = -1, .events = POLLIN}};
     eventfd_t n;
@@ -157,19 +157,19 @@ static void wait_for_news(struct quorum_device *d, bool there)
     }
 }
 
-static gpointer serve(gpointer ctx)
+static gpointer device_thread(gpointer ctx)
 {
     struct quorum_device *d = ctx;
 
-    for (struct wish w = get_wish(d); !w.ends; w = get_wish(d)) {
+    for (struct vote_request w = get_vote_request(d); !w.ends; w = get_vote_request(d)) {
         if (!w.there) {
-            leave(d);
-        } else if (!take_part(d, w.vote)) {
-            drop(d);
+            unregister_device(d);
+        } else if (!register_and_vote(d, w.vote)) {
+            disconnect_corosync(d);
         }
-        wait_for_news(d, w.there);
+        wait_for_wakeup(d, w.there);
     }
-    leave(d);
+    unregister_device(d);
     g_mutex_lock(&d->lock);
     d->ended = true;
     g_cond_signal(&d->over);
@@ -200,7 +200,7 @@ static void log_refusal(struct quorum_device *d, cs_error_t refusal)
     d->logged = refusal;
 }
 
-void quorum_device_tell(struct quorum_device *d, bool there, bool vote)
+void quorum_device_set_vote(struct quorum_device *d, bool there, bool vote)
 {
     cs_error_t refusal;
     bool news;
@@ -216,13 +216,13 @@ void quorum_device_tell(struct quorum_device *d, bool there, bool vote)
         log_refusal(d, refusal);
     }
     if (there && d->thread == NULL) {
-        d->thread = g_thread_try_new("quorum device", serve, d, NULL); /* retried if NULL */
+        d->thread = g_thread_try_new("quorum device", device_thread, d, NULL); /* retried if NULL */
     } else if (news) {
         (void)eventfd_write(d->wake, 1);
     }
 }
 
-static bool end_thread(struct quorum_device *d)
+static bool stop_thread(struct quorum_device *d)
 {
     gint64 until = g_get_monotonic_time() + FINISH_MS * G_GINT64_CONSTANT(1000);
     bool ended;
@@ -242,7 +242,7 @@ void quorum_device_free(struct quorum_device *d)
     if (d == NULL) {
         return;
     }
-    if (d->thread != NULL && !end_thread(d)) {
+    if (d->thread != NULL && !stop_thread(d)) {
         g_thread_unref(d->thread); /* corosync hangs: the thread exits with the process */
         return;                    /* do not free data that the thread still uses */
     }

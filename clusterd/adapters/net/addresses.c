@@ -15,7 +15,7 @@
 #define LIBVIRT_NETWORKS "/run/libvirt/network"
 
 /* Returns true if the address is in the subnet, and then formats it in `text`. */
-static bool is_in(const struct subnet *net, const struct sockaddr *sa, char text[SUBNET_ADDRESS])
+static bool address_in_subnet(const struct subnet *net, const struct sockaddr *sa, char text[SUBNET_ADDRESS])
 {
     bool six = sa != NULL && sa->sa_family == AF_INET6;
     struct sockaddr_in6 in6;
@@ -25,7 +25,7 @@ static bool is_in(const struct subnet *net, const struct sockaddr *sa, char text
         return false;
     }
     memcpy(six ? (void *)&in6 : (void *)&in, sa, six ? sizeof in6 : sizeof in);
-    return subnet_has(net, six, six ? (void *)&in6.sin6_addr : (void *)&in.sin_addr) &&
+    return subnet_contains(net, six, six ? (void *)&in6.sin6_addr : (void *)&in.sin_addr) &&
            inet_ntop(sa->sa_family, six ? (void *)&in6.sin6_addr : (void *)&in.sin_addr, text,
                      SUBNET_ADDRESS) != NULL;
 }
@@ -33,7 +33,7 @@ static bool is_in(const struct subnet *net, const struct sockaddr *sa, char text
 /* Finds this host's address in the subnet. If there are several, prefers one whose link is up, then the
  * address passed in, then the first. Addresses added for a floating service come later in the kernel's
  * list. */
-static bool find(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bool *up)
+static bool find_host_address(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bool *up)
 {
     const unsigned carries = IFF_UP | IFF_RUNNING;
     char known[SUBNET_ADDRESS], one[SUBNET_ADDRESS];
@@ -50,7 +50,7 @@ static bool find(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bo
         bool runs = (i->ifa_flags & carries) == carries;
         int worth = 0;
 
-        if (is_in(&net, i->ifa_addr, one) && !netlink_is_floating(i)) {
+        if (address_in_subnet(&net, i->ifa_addr, one) && !netlink_is_floating(i)) {
             worth = 1 + 2 * runs + (strcmp(one, known) == 0);
         }
         if (worth > best) {
@@ -66,7 +66,7 @@ static bool find(void *ctx, const char *subnet, char address[SUBNET_ADDRESS], bo
 
 /* Returns true if the bridge exists or the libvirt network is active. An active network has a status file,
  * which avoids a call to libvirtd that might hang. */
-static bool has(void *ctx, const char *name)
+static bool has_vm_network(void *ctx, const char *name)
 {
     const char *what = strchr(name, ':');
     char path[sizeof LIBVIRT_NETWORKS + 300];
@@ -99,7 +99,7 @@ static bool find_bridge(const char *network, char bridge[IF_NAMESIZE])
 }
 
 /* The first character of a network device's attribute; EOF if it has none. */
-static int attribute(const char *device, const char *name)
+static int read_device_attribute(const char *device, const char *name)
 {
     char path[PATH_MAX];
     AUTO_FCLOSE FILE *f = NULL;
@@ -109,7 +109,7 @@ static int attribute(const char *device, const char *name)
     return f != NULL ? fgetc(f) : EOF;
 }
 
-static enum uplink uplink(void *ctx, const char *name)
+static enum uplink get_uplink_state(void *ctx, const char *name)
 {
     char bridge[IF_NAMESIZE], path[PATH_MAX];
     enum uplink best = UPLINK_NONE;
@@ -125,8 +125,8 @@ static enum uplink uplink(void *ctx, const char *name)
     ports = opendir(path);
     while (ports != NULL && best != UPLINK_UP && (port = readdir(ports)) != NULL) {
         if (port->d_name[0] != '.' && strncmp(port->d_name, "vnet", 4) != 0 &&
-            attribute(port->d_name, "tun_flags") == EOF) {
-            best = attribute(port->d_name, "carrier") == '1' ? UPLINK_UP : UPLINK_DOWN;
+            read_device_attribute(port->d_name, "tun_flags") == EOF) {
+            best = read_device_attribute(port->d_name, "carrier") == '1' ? UPLINK_UP : UPLINK_DOWN;
         }
     }
     if (ports != NULL) {
@@ -137,5 +137,6 @@ static enum uplink uplink(void *ctx, const char *name)
 
 void addresses_port(struct network_port *out)
 {
-    *out = (struct network_port){.find = find, .has = has, .uplink = uplink};
+    *out =
+        (struct network_port){.find = find_host_address, .has = has_vm_network, .uplink = get_uplink_state};
 }

@@ -35,7 +35,7 @@ static bool is_floating(const struct host_address *a, const char *address)
 }
 
 /* Removes the held address. If that fails, the address expires at the end of its lifetime. */
-static void drop(struct floating *f)
+static void remove_held_address(struct floating *f)
 {
     struct host_address *list = NULL;
     unsigned n = 0;
@@ -53,8 +53,8 @@ static void drop(struct floating *f)
 }
 
 /* Finds the interface for the address, and whether the address is assigned to it. */
-static int locate(const struct floating *f, const char *address, unsigned *interface, bool *assigned,
-                  struct err *err)
+static int find_address_interface(const struct floating *f, const char *address, unsigned *interface,
+                                  bool *assigned, struct err *err)
 {
     const struct host_address *own = NULL;
     struct host_address *list = NULL;
@@ -65,7 +65,7 @@ static int locate(const struct floating *f, const char *address, unsigned *inter
         rc =
             err_set(err, RC_FAILED, "cannot list the addresses of host '%s': %s", f->host, g_strerror(error));
     } else {
-        own = cluster_address_place(address, f->host, list, n, err);
+        own = cluster_address_find_subnet(address, f->host, list, n, err);
         rc = own != NULL ? 0 : RC_REFUSED;
     }
     *interface = own != NULL ? own->interface : 0;
@@ -87,7 +87,7 @@ static bool is_wanted(struct floating *f, const char *address)
     return wanted;
 }
 
-static int assign(struct floating *f, const char *address, struct err *err)
+static int assign_address(struct floating *f, const char *address, struct err *err)
 {
     gint64 now_s = g_get_monotonic_time() / G_USEC_PER_SEC;
     unsigned interface;
@@ -95,11 +95,12 @@ static int assign(struct floating *f, const char *address, struct err *err)
     bool assigned;
     int error;
 
-    if (locate(f, address, &interface, &assigned, err) != 0 || neighbors_link(interface, &link, err) != 0) {
+    if (find_address_interface(f, address, &interface, &assigned, err) != 0 ||
+        neighbors_link(interface, &link, err) != 0) {
         return err->rc;
     }
     if (!assigned) {
-        drop(f); /* the address may still be on another interface */
+        remove_held_address(f); /* the address may still be on another interface */
         if (neighbors_probe(&link, address, err) != 0) {
             return err->rc;
         }
@@ -139,7 +140,7 @@ static bool next_request(struct floating *f, char address[SUBNET_ADDRESS])
     return !stopping;
 }
 
-static gpointer work(gpointer ctx)
+static gpointer address_thread(gpointer ctx)
 {
     struct floating *f = ctx;
     char address[SUBNET_ADDRESS];
@@ -148,10 +149,10 @@ static gpointer work(gpointer ctx)
         struct err err = ERR_INIT;
 
         if (strcmp(f->held, address) != 0) {
-            drop(f);
+            remove_held_address(f);
         }
-        if (address[0] != '\0' && assign(f, address, &err) != 0) {
-            drop(f);
+        if (address[0] != '\0' && assign_address(f, address, &err) != 0) {
+            remove_held_address(f);
         }
         g_mutex_lock(&f->lock);
         if (strcmp(f->wanted, address) == 0) {
@@ -160,17 +161,17 @@ static gpointer work(gpointer ctx)
         }
         g_mutex_unlock(&f->lock);
     }
-    drop(f);
+    remove_held_address(f);
     return NULL;
 }
 
-static enum address_state hold(void *ctx, const char *address, struct err *err)
+static enum address_state hold_address(void *ctx, const char *address, struct err *err)
 {
     struct floating *f = ctx;
     enum address_state state;
 
     if (f->thread == NULL) {
-        f->thread = g_thread_try_new("address", work, f, NULL);
+        f->thread = g_thread_try_new("address", address_thread, f, NULL);
     }
     if (f->thread == NULL) {
         (void)err_set(err, RC_FAILED, "clusterd cannot start a thread");
@@ -189,19 +190,19 @@ static enum address_state hold(void *ctx, const char *address, struct err *err)
     return state;
 }
 
-static void release(void *ctx)
+static void release_address(void *ctx)
 {
     struct err ignored;
 
-    (void)hold(ctx, "", &ignored);
+    (void)hold_address(ctx, "", &ignored);
 }
 
-static int check(void *ctx, const char *address, struct err *err)
+static int check_address(void *ctx, const char *address, struct err *err)
 {
     unsigned interface;
     bool assigned;
 
-    return locate(ctx, address, &interface, &assigned, err);
+    return find_address_interface(ctx, address, &interface, &assigned, err);
 }
 
 struct floating *floating_new(const char *host)
@@ -216,7 +217,8 @@ struct floating *floating_new(const char *host)
 
 void floating_port(struct floating *f, struct address_port *out)
 {
-    *out = (struct address_port){.ctx = f, .hold = hold, .release = release, .check = check};
+    *out = (struct address_port){
+        .ctx = f, .hold = hold_address, .release = release_address, .check = check_address};
 }
 
 void floating_free(struct floating *f)

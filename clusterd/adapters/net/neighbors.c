@@ -122,7 +122,7 @@ static bool channel_send(const struct channel *c, bool announce)
 }
 
 /* Reads one packet. Returns true if its sender uses the probed address. */
-static bool read_claim(const struct channel *c, struct ether_addr *owner)
+static bool read_conflict(const struct channel *c, struct ether_addr *owner)
 {
     union {
         struct ether_arp arp;
@@ -141,13 +141,13 @@ static bool read_claim(const struct channel *c, struct ether_addr *owner)
     return len >= (ssize_t)sizeof p.arp && memcmp(p.arp.arp_spa, &c->address, sizeof p.arp.arp_spa) == 0;
 }
 
-static bool wait_for_claim(const struct channel *c, struct ether_addr *owner)
+static bool wait_for_conflict(const struct channel *c, struct ether_addr *owner)
 {
     gint64 until = g_get_monotonic_time() / 1000 + PROBE_MS;
     struct pollfd p = {.fd = c->fd, .events = POLLIN};
 
     for (gint64 left = PROBE_MS; left > 0; left = until - g_get_monotonic_time() / 1000) {
-        if (poll(&p, 1, (int)left) > 0 && read_claim(c, owner)) {
+        if (poll(&p, 1, (int)left) > 0 && read_conflict(c, owner)) {
             return true;
         }
     }
@@ -171,7 +171,7 @@ int neighbors_probe(const struct link *link, const char *address, struct err *er
         if (!open || !channel_send(&c, false)) {
             return cannot_send(&c, err);
         }
-        if (wait_for_claim(&c, &owner)) {
+        if (wait_for_conflict(&c, &owner)) {
             return err_set(err, RC_REFUSED,
                            "another machine uses it (MAC address %02x:%02x:%02x:%02x:%02x:%02x, seen on %s)",
                            m[0], m[1], m[2], m[3], m[4], m[5], link->name);

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static int give(posix_spawn_file_actions_t *files, const int fd[CHILD_FDS])
+static int add_fd_actions(posix_spawn_file_actions_t *files, const int fd[CHILD_FDS])
 {
     int last = fd[CHILD_FDS - 1], rc = 0;
 
@@ -23,7 +23,7 @@ static int give(posix_spawn_file_actions_t *files, const int fd[CHILD_FDS])
     return rc ? rc : posix_spawn_file_actions_addclosefrom_np(files, last >= 0 ? CHILD_FDS : CHILD_FDS - 1);
 }
 
-static int spawn(const struct child_spec *s, pid_t *pid)
+static int spawn_child(const struct child_spec *s, pid_t *pid)
 {
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
@@ -34,7 +34,7 @@ static int spawn(const struct child_spec *s, pid_t *pid)
     (void)sigemptyset(&none);
     (void)posix_spawn_file_actions_init(&files);
     (void)posix_spawnattr_init(&attr);
-    rc = give(&files, s->fd);
+    rc = add_fd_actions(&files, s->fd);
     rc = rc ? rc : posix_spawn_file_actions_addchdir_np(&files, "/");
     (void)posix_spawnattr_setflags(&attr,
                                    POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
@@ -51,7 +51,7 @@ static int spawn(const struct child_spec *s, pid_t *pid)
 
 int child_start(const struct child_spec *s, struct child *c)
 {
-    int rc = spawn(s, &c->pid);
+    int rc = spawn_child(s, &c->pid);
 
     if (rc == 0 && (c->pidfd = (int)syscall(SYS_pidfd_open, c->pid, 0)) < 0) {
         rc = errno; /* without a pidfd, the child's exit would go unnoticed */

@@ -5,7 +5,7 @@
 
 /* Returns true for a parameter that clusterd adds to describe the event or job, which is not a secret. The
  * exception is an alert program's recipient, which may be a secret such as a webhook URL. */
-static bool is_added(const struct run_spec *spec, const char *key)
+static bool is_added_by_clusterd(const struct run_spec *spec, const char *key)
 {
     if (strcmp(key, "CLUSTERD_RECIPIENT") == 0 && spec->program != NULL) {
         return spec->program[0] == '\0';
@@ -19,7 +19,7 @@ void run_secrets(const struct run_spec *spec, struct buf *list)
     for (unsigned i = 0; i < spec->params; i++) {
         const char *key = spec->param[i].key, *value = spec->param[i].value;
 
-        if ((spec->fence || spec->program != NULL) && !is_added(spec, key)) {
+        if ((spec->fence || spec->program != NULL) && !is_added_by_clusterd(spec, key)) {
             secret_collect(list, spec->fence ? SECRET_FENCE : SECRET_ALERT, key, value);
         } else if (strcmp(key, "agents") == 0) {
             secret_collect_agents(list, value);

@@ -3,7 +3,7 @@
 #include "adapters/runner/program.h"
 #include "adapters/runner/run_secrets.h"
 #include "adapters/runner/standby.h"
-#include "adapters/runner/telling.h"
+#include "adapters/runner/alert_input.h"
 #include "common/rc.h"
 
 #include <dirent.h>
@@ -259,8 +259,8 @@ static void build_host(struct run *run, const struct run_spec *spec)
 static void build_alert(struct run *run, const struct run_spec *spec)
 {
     run->spec.path = g_strdup(spec->program[0] != '\0' ? spec->program : run->r->c.mail_program);
-    run->spec.input = telling_json(spec);
-    telling_env(spec, run->spec.env);
+    run->spec.input = alert_input_json(spec);
+    alert_input_env(spec, run->spec.env);
 }
 
 static struct run *run_new(struct runner *r, const struct run_spec *spec)

@@ -8,7 +8,7 @@
  * OCF agents (agent_dir/NAME ACTION): parameters as OCF_RESKEY_*. Fence agents (fence_dir/NAME): `action=…`
  * and parameters as lines on standard input; those of Pacemaker's own (pcmk_*, CRM_meta_*) are left out. The
  * environment is ours, not the daemon's; every program leads a process group of its own. Programs of alerts:
- * telling.h.
+ * alert_input.h.
  *
  * Deadline: at timeout_ms SIGTERM to the group, 3 s later SIGKILL, 2 s later the result is given even though
  * the process still hangs in the kernel; its `serial` stays taken until it has ended (C4).

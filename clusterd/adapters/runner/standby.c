@@ -42,7 +42,7 @@ static void on_end(void *ctx, const struct run_result *res, bool gone)
     }
 }
 
-static void dismiss(struct waiter *w)
+static void dismiss_waiter(struct waiter *w)
 {
     if (!w->ending) {
         w->ending = true;
@@ -55,11 +55,11 @@ static gboolean on_deadline(gpointer ctx)
     struct waiter *w = ctx;
 
     w->deadline = 0;
-    dismiss(w);
+    dismiss_waiter(w);
     return G_SOURCE_REMOVE;
 }
 
-static struct waiter *find(const struct standby *sb, const char *path)
+static struct waiter *find_waiter(const struct standby *sb, const char *path)
 {
     for (const GList *l = sb->waiting.head; l; l = l->next) {
         struct waiter *w = l->data;
@@ -71,7 +71,7 @@ static struct waiter *find(const struct standby *sb, const char *path)
     return NULL;
 }
 
-static unsigned count_of(const struct standby *sb, const char *path)
+static unsigned count_waiters(const struct standby *sb, const char *path)
 {
     unsigned n = 0;
 
@@ -85,7 +85,7 @@ static unsigned count_of(const struct standby *sb, const char *path)
 
 /* Starts one waiting agent. A failure is not reported, because the fence job then starts the agent itself
  * and reports the error. */
-static bool start(struct standby *sb, const char *path)
+static bool start_waiter(struct standby *sb, const char *path)
 {
     struct waiter *w = g_new0(struct waiter, 1);
     struct program_spec spec;
@@ -110,15 +110,15 @@ static bool start(struct standby *sb, const char *path)
 
 void standby_prepare(struct standby *sb, const char *path, unsigned count)
 {
-    for (unsigned n = count_of(sb, path);
-         n < count && g_queue_get_length(&sb->waiting) < STANDBY_MAX && start(sb, path); n++) {
+    for (unsigned n = count_waiters(sb, path);
+         n < count && g_queue_get_length(&sb->waiting) < STANDBY_MAX && start_waiter(sb, path); n++) {
     }
 }
 
 void standby_dismiss(struct standby *sb)
 {
     for (GList *l = sb->waiting.head; l; l = l->next) {
-        dismiss(l->data);
+        dismiss_waiter(l->data);
     }
 }
 
@@ -126,14 +126,14 @@ struct program *standby_take(struct standby *sb, const char *path, const char *i
                              void (*line)(void *ctx, const char *line),
                              void (*end)(void *ctx, const struct run_result *res, bool gone), void *ctx)
 {
-    struct waiter *w = find(sb, path);
+    struct waiter *w = find_waiter(sb, path);
     struct program *p;
 
     if (!w) {
         return NULL;
     }
     if (!program_feed(w->p, input, line, end, ctx)) {
-        dismiss(w);
+        dismiss_waiter(w);
         return NULL;
     }
     p = w->p;

@@ -14,7 +14,7 @@
  * `told` indexes these rows: new rows as they are inserted, and older rows in batches on demand. The index
  * is complete for all row IDs above the one in table `listed`.
  */
-#define TELLS(row)                                                                                           \
+#define IS_RECOVERY_ROW(row)                                                                                 \
     "(" row "kind IN ('node-lost', 'node-fence', 'node-up', 'node-confirmed-down', 'vm-ended', 'vm-stop',"   \
     " 'vm-remove', 'vm-guest', 'missing') OR (" row                                                          \
     "kind IN ('op-begin', 'op-end', 'job', 'job-result') AND"                                                \
@@ -28,7 +28,7 @@ int history_list(struct history *h)
         "PRAGMA temp_store = MEMORY;"
         "CREATE TEMP TABLE told (id INTEGER PRIMARY KEY);"
         "CREATE TEMP TABLE listed AS SELECT ifnull(max(id), 0) AS id FROM main.history;"
-        "CREATE TEMP TRIGGER tell AFTER INSERT ON main.history WHEN " TELLS("new.")
+        "CREATE TEMP TRIGGER tell AFTER INSERT ON main.history WHEN " IS_RECOVERY_ROW("new.")
         " BEGIN INSERT OR REPLACE INTO told VALUES (new.id); END;"
         "CREATE TEMP TRIGGER forget AFTER DELETE ON main.history"
         " BEGIN DELETE FROM told WHERE id = old.id; END;";
@@ -38,13 +38,13 @@ int history_list(struct history *h)
 }
 
 /* Indexes the next batch of older recovery rows. One batch takes a few milliseconds. */
-static int list_older(struct history *h, int64_t listed)
+static int index_older_recoveries(struct history *h, int64_t listed)
 {
     char sql[1024];
 
     (void)snprintf(sql, sizeof sql,
                    "INSERT OR REPLACE INTO told SELECT id FROM history WHERE id > %lld AND id <= %lld"
-                   " AND " TELLS("") "; UPDATE listed SET id = %lld",
+                   " AND " IS_RECOVERY_ROW("") "; UPDATE listed SET id = %lld",
                    (long long)listed - HISTORY_LOOKS_MAX, (long long)listed,
                    (long long)listed - HISTORY_LOOKS_MAX);
     return db_exec(&h->db, sql);
@@ -100,7 +100,8 @@ static int prepare_read(struct history *h, const struct history_filter *f, sqlit
 
 /* Prepares a query for the recovery rows indexed so far, newest first. The query covers the row IDs above
  * *from. */
-static int prepare_told(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt, int64_t *from)
+static int prepare_recovery_read(struct history *h, const struct history_filter *f, sqlite3_stmt **stmt,
+                                 int64_t *from)
 {
     char sql[512] = "SELECT max(id) FROM history";
     int64_t newest = 0, listed = 0;
@@ -114,7 +115,7 @@ static int prepare_told(struct history *h, const struct history_filter *f, sqlit
     code = db_get_number(&h->db, sql, &newest);
     code = code == SQLITE_OK ? db_get_number(&h->db, "SELECT id FROM listed", &listed) : code;
     if (code == SQLITE_OK && newest <= listed) {
-        code = list_older(h, listed);
+        code = index_older_recoveries(h, listed);
         listed -= HISTORY_LOOKS_MAX;
     }
     if (code != SQLITE_OK) {
@@ -131,7 +132,7 @@ static int prepare_told(struct history *h, const struct history_filter *f, sqlit
 
 /* Sets *index to the `before_index` value that continues with the rows up to `id`, or to 0 if there are no
  * such rows. */
-static int older_than(struct history *h, int64_t id, uint64_t *index)
+static int next_page_index(struct history *h, int64_t id, uint64_t *index)
 {
     char sql[256];
     int64_t idx = 0;
@@ -212,7 +213,7 @@ int history_read(struct history *h, const struct history_filter *f,
     if (rc == RC_CORRUPT) { /* after other errors, such as a full disk, stored rows are still readable */
         return rc;
     }
-    code = f->recoveries ? prepare_told(h, f, &stmt, &from) : prepare_read(h, f, &stmt);
+    code = f->recoveries ? prepare_recovery_read(h, f, &stmt, &from) : prepare_read(h, f, &stmt);
     while (code == SQLITE_OK) {
         code = read_next(stmt, f, &p);
     }
@@ -225,7 +226,7 @@ int history_read(struct history *h, const struct history_filter *f,
         *f->more = p.more ? p.last : 0;
     }
     if (f->more && f->recoveries && !p.more && code == SQLITE_DONE) {
-        int look = older_than(h, from, f->more);
+        int look = next_page_index(h, from, f->more);
 
         code = look == SQLITE_OK ? code : look;
     }

@@ -51,16 +51,16 @@ const char *notice_class(const struct notice *n)
     return "other";
 }
 
-bool alert_is_for(const struct alert *al, const struct notice *n)
+bool alert_subscribes_to(const struct alert *al, const struct notice *n)
 {
     return (n->classes & ALERT_TEST) != 0 ? strcmp(al->name, n->subject) == 0
                                           : (al->classes & n->classes) != 0 || wants_event(al, n->event);
 }
 
-const struct notice *alert_next(const struct state *s, const struct alert *al)
+const struct notice *alert_next_notice(const struct state *s, const struct alert *al)
 {
     for (unsigned i = 0; i < s->notices; i++) {
-        if (s->notice[i]->index > al->told && alert_is_for(al, s->notice[i])) {
+        if (s->notice[i]->index > al->told && alert_subscribes_to(al, s->notice[i])) {
             return s->notice[i];
         }
     }

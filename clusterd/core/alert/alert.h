@@ -45,14 +45,14 @@ enum alert_class {
 /* Looks up a --kind value. Returns the event kind with that name, or returns 0 and sets *class if the word
  * names a class. For an unknown word, returns 0 and leaves *class unchanged. */
 uint32_t alert_kind(const char *word, uint32_t *class);
-bool alert_is_for(const struct alert *al, const struct notice *n);
+bool alert_subscribes_to(const struct alert *al, const struct notice *n);
 /* Iterates over the names of the classes and event kinds that the alert subscribes to. Pass "" to get the
  * first name, and then the previous result. Returns NULL at the end. */
 const char *alert_kind_next(const struct alert *al, const char *after);
 /* Returns the notice's main class for the alert program, such as "node", or "other" if it has no class. */
 const char *notice_class(const struct notice *n);
 /* Returns the next notice that the alert must send, or NULL. */
-const struct notice *alert_next(const struct state *s, const struct alert *al);
+const struct notice *alert_next_notice(const struct state *s, const struct alert *al);
 /* Returns the alert's running job, or NULL. */
 const struct job *alert_job(const struct state *s, const struct alert *al);
 /* Whether the node may run an alert's program. The node need not have reported its VMs yet. */
@@ -72,7 +72,7 @@ int deadline_alert(struct apply *a);
 /* ---- notice.c ---- */
 
 /* Values saved before an entry is applied, so that notice_end() can find out what the entry changed. */
-struct before {
+struct notice_baseline {
     bool wanted; /* false if no alerts exist; the other members are then not set */
     struct job job;
     uint64_t op; /* the operation of the VM that the entry refers to */
@@ -83,9 +83,9 @@ struct before {
     char subject[NAME_SIZE], node[NAME_SIZE];
     char text[TEXT_SIZE]; /* the entry's description from core_describe() */
 };
-void notice_begin(const struct apply *a, struct before *b);
+void notice_begin(const struct apply *a, struct notice_baseline *b);
 /* Queues a notice for an entry that has just been applied. Returns 0, or rejects with RC_NO_MEMORY. */
-int notice_end(struct apply *a, const struct before *b);
+int notice_end(struct apply *a, const struct notice_baseline *b);
 /* Queues a copy of the notice if any alert subscribes to it. Returns 0, or rejects with RC_NO_MEMORY. */
 int notice_add(struct apply *a, const struct notice *n);
 /* Removes the notices that no alert still has to send. */
@@ -95,6 +95,6 @@ void notices_tidy(struct state *s);
 
 void decide_alerts(struct decide *d);
 /* Reports to the alerts, once, that a VM which should be running is down and cannot be started. */
-void decide_down(struct decide *d, const struct vm *vm, const char *why);
+void decide_vm_down_alert(struct decide *d, const struct vm *vm, const char *why);
 
 #endif

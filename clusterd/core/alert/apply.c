@@ -18,7 +18,7 @@ void notices_tidy(struct state *s)
         bool needed = false;
 
         for (unsigned k = 0; k < s->alerts && !needed; k++) {
-            needed = n->index > s->alert[k]->told && alert_is_for(s->alert[k], n);
+            needed = n->index > s->alert[k]->told && alert_subscribes_to(s->alert[k], n);
         }
         if (needed) {
             s->notice[kept++] = n;
@@ -29,12 +29,12 @@ void notices_tidy(struct state *s)
     s->notices = kept;
 }
 
-static void drop_oldest(struct state *s)
+static void drop_oldest_notice(struct state *s)
 {
     struct notice *n = s->notice[0];
 
     for (unsigned i = 0; i < s->alerts; i++) {
-        s->alert[i]->missed += n->index > s->alert[i]->told && alert_is_for(s->alert[i], n);
+        s->alert[i]->missed += n->index > s->alert[i]->told && alert_subscribes_to(s->alert[i], n);
     }
     list_drop((void **)s->notice, s->notices--, n);
     free(n);
@@ -47,13 +47,13 @@ int notice_add(struct apply *a, const struct notice *n)
     bool wanted = false;
 
     for (unsigned i = 0; i < s->alerts && !wanted; i++) {
-        wanted = alert_is_for(s->alert[i], n);
+        wanted = alert_subscribes_to(s->alert[i], n);
     }
     if (!wanted) {
         return 0;
     }
     if (s->notices == NOTICES_MAX) {
-        drop_oldest(s);
+        drop_oldest_notice(s);
     }
     kept = malloc(sizeof *kept);
     if (kept != NULL) {
@@ -68,7 +68,7 @@ int notice_add(struct apply *a, const struct notice *n)
 
 /* ---- commands ---- */
 
-static struct alert *the_alert(struct apply *a)
+static struct alert *require_alert(struct apply *a)
 {
     struct alert *al = state_alert(a->s, a->e->subject);
 
@@ -80,7 +80,7 @@ static struct alert *the_alert(struct apply *a)
 }
 
 /* Subscribes the alert to one value of --kind. */
-static int take_kind(struct apply *a, struct alert *al, const char *word)
+static int subscribe_to_kind(struct apply *a, struct alert *al, const char *word)
 {
     uint32_t class = 0, kind = alert_kind(word, &class);
 
@@ -99,7 +99,7 @@ static int take_kind(struct apply *a, struct alert *al, const char *word)
 }
 
 /* Whether the key is a valid environment variable name that clusterd does not reserve for the notice. */
-static bool is_variable(const char *key)
+static bool is_allowed_env_name(const char *key)
 {
     static const char first[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_";
 
@@ -110,7 +110,7 @@ static bool is_variable(const char *key)
 
 /* Whether a mail program would read the text as exactly one address, not as an option, a list or two
  * lines. */
-static bool is_address(const char *text)
+static bool is_mail_address(const char *text)
 {
     for (const char *c = text; *c != '\0'; c++) {
         if ((unsigned char)*c <= ' ' || *c == 127 || strchr("<>()[],;:\\\"|", *c) != NULL) {
@@ -120,7 +120,7 @@ static bool is_address(const char *text)
     return text[0] != '\0' && text[0] != '-' && text[0] != '@' && strlen(text) < PATH_SIZE;
 }
 
-static int take_target(struct apply *a, struct alert *al)
+static int read_alert_target(struct apply *a, struct alert *al)
 {
     const char *program = event_get(a->e, "program"), *mail = event_get(a->e, "mail");
     const char *recipient = event_get(a->e, "recipient");
@@ -134,7 +134,7 @@ static int take_target(struct apply *a, struct alert *al)
     if (program != NULL && (program[0] != '/' || strlen(program) >= PATH_SIZE)) {
         return reject(a, RC_USAGE, "the program path '%.200s' is not absolute or is too long", program);
     }
-    if (mail != NULL && !is_address(mail)) {
+    if (mail != NULL && !is_mail_address(mail)) {
         return reject(a, RC_USAGE, "'%.200s' is not a valid email address", mail);
     }
     if (recipient != NULL && strlen(recipient) >= PATH_SIZE) {
@@ -145,7 +145,7 @@ static int take_target(struct apply *a, struct alert *al)
     return 0;
 }
 
-static int take_pairs(struct apply *a, struct alert *al)
+static int read_kinds_and_params(struct apply *a, struct alert *al)
 {
     const struct event *e = a->e;
 
@@ -157,13 +157,13 @@ static int take_pairs(struct apply *a, struct alert *al)
         const char *key = strncmp(e->kv[i].key, "param.", 6) == 0 ? e->kv[i].key + 6 : NULL;
         struct kv *to = &al->param[al->params];
 
-        if (strcmp(e->kv[i].key, "kind") == 0 && take_kind(a, al, e->kv[i].value) != 0) {
+        if (strcmp(e->kv[i].key, "kind") == 0 && subscribe_to_kind(a, al, e->kv[i].value) != 0) {
             return a->out->rc;
         }
         if (key == NULL) {
             continue;
         }
-        if (!is_variable(key)) {
+        if (!is_allowed_env_name(key)) {
             return reject(a, RC_USAGE, "'%.63s' is invalid or reserved as an environment variable name", key);
         }
         *to = (struct kv){strdup(key), strdup(e->kv[i].value)};
@@ -200,7 +200,8 @@ int cmd_alert_add(struct apply *a)
     text_copy(al->name, sizeof al->name, a->e->subject);
     al->told = old != NULL ? old->told : a->index;
     al->missed = old != NULL ? old->missed : 0;
-    if (take_target(a, al) == 0 && take_pairs(a, al) == 0 && state_add_alert(a->s, al) != 0) {
+    if (read_alert_target(a, al) == 0 && read_kinds_and_params(a, al) == 0 &&
+        state_add_alert(a->s, al) != 0) {
         (void)reject(a, RC_NO_MEMORY, "out of memory");
     }
     if (a->out->rc != 0) {
@@ -216,7 +217,7 @@ int cmd_alert_add(struct apply *a)
 
 int cmd_alert_remove(struct apply *a)
 {
-    struct alert *al = the_alert(a);
+    struct alert *al = require_alert(a);
 
     if (al == NULL) {
         return a->out->rc;
@@ -235,7 +236,7 @@ int cmd_alert_test(struct apply *a)
                        .event = a->e->kind,
                        .classes = ALERT_TEST,
                        .good = true};
-    struct alert *al = the_alert(a);
+    struct alert *al = require_alert(a);
 
     if (al == NULL) {
         return a->out->rc;
@@ -264,7 +265,7 @@ int apply_vm_down(struct apply *a)
 int apply_alert_job(struct apply *a)
 {
     const struct alert *al = state_alert(a->s, a->e->subject);
-    const struct notice *n = al != NULL ? alert_next(a->s, al) : NULL;
+    const struct notice *n = al != NULL ? alert_next_notice(a->s, al) : NULL;
 
     if (n == NULL || n->index != a->e->index || al->wait || alert_job(a->s, al) != NULL) {
         return reject(a, RC_REFUSED,

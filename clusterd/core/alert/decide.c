@@ -6,7 +6,7 @@
 /* Chooses the node that sends a notice, or returns 0. The coordinator tries first, because it is certainly
  * up. After a failure the other nodes take turns, because only one node may lack the network route, the
  * mail server or the program. */
-static uint32_t executor(const struct decide *d, uint32_t tries)
+static uint32_t choose_alert_node(const struct decide *d, uint32_t tries)
 {
     uint32_t node[NODES_MAX], n = 0;
 
@@ -26,8 +26,8 @@ void decide_alerts(struct decide *d)
 {
     for (unsigned i = 0; i < d->s->alerts; i++) {
         const struct alert *al = d->s->alert[i];
-        const struct notice *n = al->wait ? NULL : alert_next(d->s, al);
-        uint32_t node = n != NULL && alert_job(d->s, al) == NULL ? executor(d, al->tries) : 0;
+        const struct notice *n = al->wait ? NULL : alert_next_notice(d->s, al);
+        uint32_t node = n != NULL && alert_job(d->s, al) == NULL ? choose_alert_node(d, al->tries) : 0;
         struct event *e = node != 0 ? decide_emit(d, EV_JOB, "%s", n->text) : NULL;
 
         if (e != NULL) {
@@ -40,7 +40,7 @@ void decide_alerts(struct decide *d)
     }
 }
 
-void decide_down(struct decide *d, const struct vm *vm, const char *why)
+void decide_vm_down_alert(struct decide *d, const struct vm *vm, const char *why)
 {
     struct event *e = d->s->alerts > 0 && !vm->told_down ? decide_emit(d, EV_VM_DOWN, "%s", why) : NULL;
 

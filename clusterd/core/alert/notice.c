@@ -16,9 +16,9 @@
 #include <stdio.h>
 #include <string.h>
 
-static void say(struct notice *n, uint32_t classes, bool good, const char *fmt, ...)
+static void set_notice(struct notice *n, uint32_t classes, bool good, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
-static void say(struct notice *n, uint32_t classes, bool good, const char *fmt, ...)
+static void set_notice(struct notice *n, uint32_t classes, bool good, const char *fmt, ...)
 {
     va_list ap;
 
@@ -30,7 +30,7 @@ static void say(struct notice *n, uint32_t classes, bool good, const char *fmt, 
     va_end(ap);
 }
 
-static void name_node(const struct state *s, struct notice *n, uint32_t id)
+static void set_notice_node(const struct state *s, struct notice *n, uint32_t id)
 {
     const struct node *node = state_node(s, id);
 
@@ -41,7 +41,7 @@ static void name_node(const struct state *s, struct notice *n, uint32_t id)
 
 /* ---- before the entry is applied ---- */
 
-void notice_begin(const struct apply *a, struct before *b)
+void notice_begin(const struct apply *a, struct notice_baseline *b)
 {
     const struct event *e = a->e;
     const struct job *j = e->kind == EV_JOB_RESULT || (e->kind == EV_DEADLINE && e->num == DL_JOB)
@@ -81,16 +81,17 @@ void notice_begin(const struct apply *a, struct before *b)
 /* ---- after the entry is applied ---- */
 
 /* Describes a lost node. If only clusterd is down, the notice is not urgent, because it may be restarting. */
-static void judge_lost(const struct apply *a, const struct node *node, struct notice *n)
+static void notice_for_lost_node(const struct apply *a, const struct node *node, struct notice *n)
 {
     bool lost = node->state == NODE_UNCLEAN;
 
     text_copy(n->node, sizeof n->node, node->name);
     if (!lost) {
-        say(n, ALERT_NODE, false, "clusterd on node '%s' is not responding, but the host is still up",
-            node->name);
+        set_notice(n, ALERT_NODE, false, "clusterd on node '%s' is not responding, but the host is still up",
+                   node->name);
     } else {
-        say(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is lost%s", node->name,
+        set_notice(
+            n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is lost%s", node->name,
             state_fences_of(a->s, node->id) == 0 ? " and has no fence device; its VMs cannot be recovered "
                                                    "until an operator confirms that the node is powered off"
             : !fence_is_possible(a->s, node->id) && node->armed_ms == 0
@@ -100,7 +101,7 @@ static void judge_lost(const struct apply *a, const struct node *node, struct no
     }
 }
 
-static void judge_node(const struct apply *a, const struct before *b, struct notice *n)
+static void notice_for_node(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     static const struct {
         enum event_kind kind;
@@ -121,59 +122,61 @@ static void judge_node(const struct apply *a, const struct before *b, struct not
     const struct op *o = a->e->kind == EV_OP_END ? state_op(a->s, a->e->id) : NULL;
 
     if (node != NULL && (over || a->e->kind == EV_NODE_LOST)) {
-        judge_lost(a, node, n);
+        notice_for_lost_node(a, node, n);
     }
     if (node != NULL && a->e->kind == EV_NODE_UNSTEADY) {
-        say(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is unstable: it was lost repeatedly",
-            node->name);
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' is unstable: it was lost repeatedly",
+                   node->name);
     }
     if (o != NULL && o->kind == OP_WAKE && o->state == OPS_FAILED) {
-        name_node(a->s, n, o->node);
-        say(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' could not be woken: %s", n->node, o->error);
+        set_notice_node(a->s, n, o->node);
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM, false, "node '%s' could not be woken: %s", n->node,
+                   o->error);
     }
     if (node != NULL && a->e->kind == EV_NODE_LIBVIRT) {
-        say(n, ALERT_NODE | ALERT_PROBLEM, node->libvirt.health == LIBVIRT_OK, "%s", b->text);
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM, node->libvirt.health == LIBVIRT_OK, "%s", b->text);
     }
     if (node != NULL && a->e->kind == EV_NODE_UPLINKS) {
-        say(n, ALERT_NODE | ALERT_PROBLEM, a->e->text == NULL, "%s", b->text);
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM, a->e->text == NULL, "%s", b->text);
     }
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (rows[i].kind == a->e->kind) {
             text_copy(n->node, sizeof n->node, node != NULL ? node->name : b->node);
-            say(n, rows[i].class, true, "node '%s' %s", n->node, rows[i].is);
+            set_notice(n, rows[i].class, true, "node '%s' %s", n->node, rows[i].is);
         }
     }
 }
 
 /* Reports on rolling updates and scheduled drains, because these may run unattended. */
-static void judge_planned_work(const struct apply *a, const struct before *b, struct notice *n)
+static void notice_for_planned_work(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     const struct event *e = a->e;
     bool due = e->kind == EV_DEADLINE && e->num == DL_SCHEDULE;
     const struct op *o = e->kind == EV_OP_END || due ? state_op(a->s, e->id) : NULL;
 
     if (e->kind == EV_ROLLING_STEP && (e->num == ROLLING_DRAIN || e->num == ROLLING_CHECK)) {
-        say(n, ALERT_NODE, true, "%s", b->text);
+        set_notice(n, ALERT_NODE, true, "%s", b->text);
     } else if (e->kind == EV_ROLLING_STEP && e->num == ROLLING_BLOCKED) {
-        say(n, ALERT_NODE | ALERT_PROBLEM, false, "%s", b->text);
+        set_notice(n, ALERT_NODE | ALERT_PROBLEM, false, "%s", b->text);
     } else if (o != NULL && (o->kind == OP_ROLLING || o->at_ms != 0) && o->state >= OPS_DONE) {
         bool failed = o->state == OPS_FAILED;
 
-        name_node(a->s, n, o->node);
-        say(n, ALERT_NODE | (failed ? ALERT_PROBLEM : 0), !failed, "the %s %s%s",
-            o->kind == OP_ROLLING ? "rolling update" : "scheduled drain", failed ? "failed: " : "is ",
-            failed ? o->error : op_state_key(o->state));
+        set_notice_node(a->s, n, o->node);
+        set_notice(n, ALERT_NODE | (failed ? ALERT_PROBLEM : 0), !failed, "the %s %s%s",
+                   o->kind == OP_ROLLING ? "rolling update" : "scheduled drain", failed ? "failed: " : "is ",
+                   failed ? o->error : op_state_key(o->state));
     }
 }
 
 /* A failed fence attempt is retried, so it is urgent only once all of the node's fence devices have
  * failed. */
-static void judge_fence(const struct apply *a, const struct before *b, struct notice *n)
+static void notice_for_fence(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     const struct node *node = state_node(a->s, b->job.to);
 
     if (a->e->kind == EV_FENCE_REFUTED) {
-        say(n, ALERT_FENCING | ALERT_PROBLEM, false,
+        set_notice(
+            n, ALERT_FENCING | ALERT_PROBLEM, false,
             "fence device '%s' reported OFF while node '%s' was running, so the device is no longer used to "
             "fence that node",
             a->e->subject, a->s->node[a->e->node].name);
@@ -183,52 +186,54 @@ static void judge_fence(const struct apply *a, const struct before *b, struct no
     }
     text_copy(n->node, sizeof n->node, node->name);
     if (node->state == NODE_OFFLINE && node->fenced) {
-        say(n, ALERT_FENCING | ALERT_PROBLEM, true, "node '%s' was fenced and is powered off", node->name);
+        set_notice(n, ALERT_FENCING | ALERT_PROBLEM, true, "node '%s' was fenced and is powered off",
+                   node->name);
     } else if (node->state == NODE_UNCLEAN) {
-        say(n, ALERT_FENCING | (!b->spent && fence_is_spent(a->s, node) ? ALERT_PROBLEM : 0), false,
-            "node '%s' could not be fenced, so its VMs cannot be restarted on other nodes: %s", node->name,
-            node->error);
+        set_notice(n, ALERT_FENCING | (!b->spent && fence_is_spent(a->s, node) ? ALERT_PROBLEM : 0), false,
+                   "node '%s' could not be fenced, so its VMs cannot be restarted on other nodes: %s",
+                   node->name, node->error);
     }
 }
 
 /* Describes the outcome of a VM's finished operation. */
-static void judge_op(const struct apply *a, struct vm *vm, const struct op *o, struct notice *n)
+static void notice_for_vm_op(const struct apply *a, struct vm *vm, const struct op *o, struct notice *n)
 {
     bool down = vm->claims == 0 && vm->wanted == WANT_RUNNING;
     bool failed = o->state == OPS_FAILED || o->state == OPS_TIMED_OUT;
 
-    name_node(a->s, n, vm->claims ? vm->claim[0].node : o->to);
+    set_notice_node(a->s, n, vm->claims ? vm->claim[0].node : o->to);
     text_copy(n->why, sizeof n->why, o->why);
     /* Retries will fail too, so mark only the first failure as urgent. */
     if (failed && down && o->kind == OP_START) {
-        say(n, ALERT_VM | (o->recovery && !vm->told_down ? ALERT_PROBLEM : 0), false,
-            "VM '%s' cannot be started: %s", vm->name, o->error);
+        set_notice(n, ALERT_VM | (o->recovery && !vm->told_down ? ALERT_PROBLEM : 0), false,
+                   "VM '%s' cannot be started: %s", vm->name, o->error);
         vm->told_down = vm->told_down || o->recovery;
     } else if (failed) {
-        say(n, ALERT_VM, false, "operation %s on VM '%s' failed: %s", op_row(o->kind)->word, vm->name,
-            o->error);
+        set_notice(n, ALERT_VM, false, "operation %s on VM '%s' failed: %s", op_row(o->kind)->word, vm->name,
+                   o->error);
     } else if (o->state == OPS_DONE && o->kind == OP_START) {
-        say(n, ALERT_VM, true, "VM '%s' is running%s on node '%s'", vm->name, o->recovery ? " again" : "",
-            n->node);
+        set_notice(n, ALERT_VM, true, "VM '%s' is running%s on node '%s'", vm->name,
+                   o->recovery ? " again" : "", n->node);
     } else {
-        say(n, ALERT_VM, true, "operation %s on VM '%s' is %s", op_row(o->kind)->word, vm->name,
-            op_state_key(o->state));
+        set_notice(n, ALERT_VM, true, "operation %s on VM '%s' is %s", op_row(o->kind)->word, vm->name,
+                   op_state_key(o->state));
     }
 }
 
 /* Describes the outcome of a move-together operation in one notice, instead of one for each VM and
  * attempt. */
-static void judge_together(const struct apply *a, const struct op *o, struct notice *n)
+static void notice_for_move_together(const struct apply *a, const struct op *o, struct notice *n)
 {
-    name_node(a->s, n, o->state == OPS_DONE ? o->to : o->from);
+    set_notice_node(a->s, n, o->state == OPS_DONE ? o->to : o->from);
     text_copy(n->why, sizeof n->why, o->why);
-    say(n, ALERT_VM, o->state != OPS_FAILED, "operation %s on VM '%s' and its group (together rule) %s%s%s",
+    set_notice(
+        n, ALERT_VM, o->state != OPS_FAILED, "operation %s on VM '%s' and its group (together rule) %s%s%s",
         op_row(o->kind)->word, o->subject, o->state == OPS_FAILED ? "failed" : "is ",
         o->state == OPS_FAILED ? ": " : op_state_key(o->state), o->state == OPS_FAILED ? o->error : "");
 }
 
 /* Describes a report of the replication service. No comparison is needed, because it reports only changes. */
-static void judge_replica(const struct event *e, const struct vm *vm, struct notice *n)
+static void notice_for_replica(const struct event *e, const struct vm *vm, struct notice *n)
 {
     const struct vm_replica *r = vm->replica;
 
@@ -238,20 +243,21 @@ static void judge_replica(const struct event *e, const struct vm *vm, struct not
     if (r->taken_over) {
         bool planned = r->wish != 0;
 
-        say(n, ALERT_VM | (planned ? 0 : ALERT_PROBLEM), planned, "site '%s' has taken over VM '%s'", r->site,
-            vm->name);
+        set_notice(n, ALERT_VM | (planned ? 0 : ALERT_PROBLEM), planned, "site '%s' has taken over VM '%s'",
+                   r->site, vm->name);
     } else if (r->health == REPLICA_UNPROVEN) {
-        say(n, ALERT_VM | ALERT_PROBLEM, false,
-            "the test boot of the replica of VM '%s' at site '%s' failed: %s", vm->name, r->site, r->text);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false,
+                   "the test boot of the replica of VM '%s' at site '%s' failed: %s", vm->name, r->site,
+                   r->text);
     } else if (r->health >= REPLICA_BEHIND) {
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "the replica of VM '%s' at site '%s' is not up to date: %s",
-            vm->name, r->site, r->text);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false,
+                   "the replica of VM '%s' at site '%s' is not up to date: %s", vm->name, r->site, r->text);
     } else {
-        say(n, ALERT_VM, true, "replication of VM '%s' to site '%s' is working", vm->name, r->site);
+        set_notice(n, ALERT_VM, true, "replication of VM '%s' to site '%s' is working", vm->name, r->site);
     }
 }
 
-static void judge_vm(const struct apply *a, const struct before *b, struct notice *n)
+static void notice_for_vm(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     struct vm *vm = state_vm(a->s, b->subject);
     const struct op *o = vm != NULL && b->op != 0 ? state_op(a->s, b->op) : NULL,
@@ -260,101 +266,103 @@ static void judge_vm(const struct apply *a, const struct before *b, struct notic
     char why[TEXT_SIZE];
 
     if (whole != NULL && whole->kind == OP_TOGETHER && whole->state >= OPS_DONE) {
-        judge_together(a, whole, n);
+        notice_for_move_together(a, whole, n);
         return;
     }
     if (vm == NULL) {
         return;
     }
     if (a->e->kind == EV_VM_DOWN) {
-        name_node(a->s, n, vm->owner);
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' is down and cannot be started: %s", vm->name,
-            a->e->why);
+        set_notice_node(a->s, n, vm->owner);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' is down and cannot be started: %s", vm->name,
+                   a->e->why);
     } else if (a->e->kind == EV_VM_GUEST && vm->guest == GUEST_HANGS) {
-        name_node(a->s, n, a->e->node);
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "the guest OS of VM '%s' is hung%s%s", vm->name,
-            a->e->text ? ": " : "", a->e->text ? a->e->text : "");
+        set_notice_node(a->s, n, a->e->node);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the guest OS of VM '%s' is hung%s%s", vm->name,
+                   a->e->text ? ": " : "", a->e->text ? a->e->text : "");
     } else if (a->e->kind == EV_VM_CHECK && vm->check.state == CHECK_FAILED) {
-        name_node(a->s, n, a->e->node);
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "the application check of VM '%s' has failed: %s", vm->name,
-            vm->check.answer);
-    } else if (a->e->kind == EV_VM_IMAGES && vm_is_last_copy(a->s, vm, &lost) &&
-               last_copy_say(a->s, vm, why, n->why)) {
-        name_node(a->s, n, a->e->node);
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "VM '%s' will lose all data on disk %s when it stops: %s",
-            vm->name, lost.target, why);
+        set_notice_node(a->s, n, a->e->node);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false, "the application check of VM '%s' has failed: %s",
+                   vm->name, vm->check.answer);
+    } else if (a->e->kind == EV_VM_IMAGES && vm_holds_last_copy(a->s, vm, &lost) &&
+               last_copy_describe(a->s, vm, why, n->why)) {
+        set_notice_node(a->s, n, a->e->node);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false,
+                   "VM '%s' will lose all data on disk %s when it stops: %s", vm->name, lost.target, why);
     } else if (a->e->kind == EV_CMD_REPLICA_REPORT) {
-        judge_replica(a->e, vm, n);
+        notice_for_replica(a->e, vm, n);
     } else if (vm->end.time_ms != 0 && vm->end.time_ms != b->end_ms) {
         bool missed = vm->wanted == WANT_RUNNING;
 
-        name_node(a->s, n, vm->end.node);
-        say(n, ALERT_VM | (missed ? ALERT_PROBLEM : 0), !missed,
-            "VM '%s' stopped on node '%s' without a request from the cluster%s%s%s", vm->name, n->node,
-            vm->end.text[0] ? ": " : "", vm->end.text,
-            missed && !vm_comes_back(vm) ? "; the VM will not be restarted automatically" : "");
+        set_notice_node(a->s, n, vm->end.node);
+        set_notice(n, ALERT_VM | (missed ? ALERT_PROBLEM : 0), !missed,
+                   "VM '%s' stopped on node '%s' without a request from the cluster%s%s%s", vm->name, n->node,
+                   vm->end.text[0] ? ": " : "", vm->end.text,
+                   missed && !vm_comes_back(vm) ? "; the VM will not be restarted automatically" : "");
     } else if (o != NULL && o->state >= OPS_DONE && !op_is_together(a->s, o)) {
-        judge_op(a, vm, o, n);
+        notice_for_vm_op(a, vm, o, n);
     }
 }
 
 /* Describes a node that has lost or regained access to a volume (D8). */
-static void judge_loss(const struct apply *a, const struct before *b, const struct volume *v,
-                       struct notice *n)
+static void notice_for_storage_loss(const struct apply *a, const struct notice_baseline *b,
+                                    const struct volume *v, struct notice *n)
 {
     node_set changed = v->lost ^ b->lost;
     uint32_t node = (uint32_t)__builtin_ctzll(changed) + 1;
     char what[TEXT_SIZE];
 
-    name_node(a->s, n, node);
+    set_notice_node(a->s, n, node);
     if ((v->lost & changed) != 0) {
-        loss_say(a->s, v, node, what);
-        say(n, ALERT_VOLUME | ALERT_PROBLEM, false, "node '%s' has lost access to volume '%s'; %s%s%s",
-            n->node, v->name, what, v->error[0] ? "; " : "", v->error);
+        loss_describe(a->s, v, node, what);
+        set_notice(n, ALERT_VOLUME | ALERT_PROBLEM, false, "node '%s' has lost access to volume '%s'; %s%s%s",
+                   n->node, v->name, what, v->error[0] ? "; " : "", v->error);
     } else {
-        say(n, ALERT_VOLUME | ALERT_PROBLEM, true, "node '%s' has regained access to volume '%s'", n->node,
-            v->name);
+        set_notice(n, ALERT_VOLUME | ALERT_PROBLEM, true, "node '%s' has regained access to volume '%s'",
+                   n->node, v->name);
     }
 }
 
-static void judge_volume(const struct apply *a, const struct before *b, struct notice *n)
+static void notice_for_volume(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     const struct volume *v = state_volume(a->s, b->subject);
 
     if (v != NULL && v->lost != b->lost) {
-        judge_loss(a, b, v, n);
+        notice_for_storage_loss(a, b, v, n);
     } else if (v != NULL && b->broken != (v->error[0] != '\0')) {
-        name_node(a->s, n, a->e->node);
-        say(n, ALERT_VOLUME | (b->broken ? 0 : ALERT_PROBLEM), b->broken, "volume '%s'%s%s", v->name,
-            b->broken ? " is working again" : ": ", v->error);
+        set_notice_node(a->s, n, a->e->node);
+        set_notice(n, ALERT_VOLUME | (b->broken ? 0 : ALERT_PROBLEM), b->broken, "volume '%s'%s%s", v->name,
+                   b->broken ? " is working again" : ": ", v->error);
     }
 }
 
 /* Reports that more of a site's replicas fail their test boot than before, or that all pass again. */
-static void judge_site(const struct apply *a, const struct before *b, struct notice *n)
+static void notice_for_site(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     const struct site *site = a->e->kind == EV_CMD_SITE_REPORT ? state_site(a->s, b->subject) : NULL;
 
     if (site != NULL && site->unproven > b->unproven) {
-        say(n, ALERT_VM | ALERT_PROBLEM, false, "a replica received from site '%s' failed its test boot: %s",
-            site->name, site->unproven_text);
+        set_notice(n, ALERT_VM | ALERT_PROBLEM, false,
+                   "a replica received from site '%s' failed its test boot: %s", site->name,
+                   site->unproven_text);
     } else if (site != NULL && site->unproven == 0 && b->unproven > 0) {
-        say(n, ALERT_VM, true, "all replicas received from site '%s' passed their test boot", site->name);
+        set_notice(n, ALERT_VM, true, "all replicas received from site '%s' passed their test boot",
+                   site->name);
     }
 }
 
-static void judge_quorum(const struct apply *a, const struct before *b, struct notice *n)
+static void notice_for_quorum(const struct apply *a, const struct notice_baseline *b, struct notice *n)
 {
     if (a->e->kind == EV_QUORUM_FORCED) {
-        say(n, ALERT_QUORUM | ALERT_PROBLEM, false, "%s", b->text);
+        set_notice(n, ALERT_QUORUM | ALERT_PROBLEM, false, "%s", b->text);
     } else if (a->e->kind == EV_OPEN) {
-        name_node(a->s, n, a->e->origin);
-        say(n, ALERT_QUORUM, true, "node '%s' is now the cluster coordinator", n->node);
+        set_notice_node(a->s, n, a->e->origin);
+        set_notice(n, ALERT_QUORUM, true, "node '%s' is now the cluster coordinator", n->node);
     }
 }
 
 /* Entries about alerts cause no notices, because each delivery would otherwise trigger another one. */
-static bool is_about_alerts(const struct event *e, const struct before *b)
+static bool is_about_alerts(const struct event *e, const struct notice_baseline *b)
 {
     bool job = b->job.kind == JOB_ALERT || (e->kind == EV_JOB && e->num == JOB_ALERT);
     bool deadline = e->kind == EV_DEADLINE && e->num == DL_ALERT;
@@ -364,7 +372,7 @@ static bool is_about_alerts(const struct event *e, const struct before *b)
     return job || deadline || command;
 }
 
-int notice_end(struct apply *a, const struct before *b)
+int notice_end(struct apply *a, const struct notice_baseline *b)
 {
     struct notice n = {.index = a->index, .time_ms = a->e->time_ms, .event = a->e->kind};
 
@@ -375,12 +383,12 @@ int notice_end(struct apply *a, const struct before *b)
     text_copy(n.node, sizeof n.node, b->node);
     text_copy(n.text, sizeof n.text, b->text);
     text_copy(n.why, sizeof n.why, a->e->why);
-    judge_node(a, b, &n);
-    judge_planned_work(a, b, &n);
-    judge_fence(a, b, &n);
-    judge_volume(a, b, &n);
-    judge_vm(a, b, &n);
-    judge_site(a, b, &n);
-    judge_quorum(a, b, &n);
+    notice_for_node(a, b, &n);
+    notice_for_planned_work(a, b, &n);
+    notice_for_fence(a, b, &n);
+    notice_for_volume(a, b, &n);
+    notice_for_vm(a, b, &n);
+    notice_for_site(a, b, &n);
+    notice_for_quorum(a, b, &n);
     return notice_add(a, &n);
 }

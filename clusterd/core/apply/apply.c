@@ -104,7 +104,7 @@ static int apply_open(struct apply *a)
     a->s->opened_ms = a->s->level >= 6 ? a->e->time_ms : 0;
     if (cold) {
         a->s->cold = (struct cold_start){a->s->term, a->index};
-        replicas_ask(a);
+        replicas_mark_unconfirmed(a);
     }
     return 0;
 }
@@ -156,7 +156,7 @@ int level_raise(struct apply *a, unsigned level)
         a->s->opt.startup_grace_ms = now.startup_grace_ms;
     }
     if (a->s->level < FENCE_VERIFY_LEVEL && level >= FENCE_VERIFY_LEVEL) {
-        fence_verify_begins(a->s);
+        fence_verify_init(a->s);
     }
     if (a->s->startup) { /* whoever has not come yet keeps its time */
         a->s->cold = (struct cold_start){a->s->term, a->index};
@@ -404,7 +404,7 @@ static int dispatch(struct apply *a)
 void core_apply(struct state *s, const struct event *e, uint64_t term, uint64_t index, struct applied *out)
 {
     struct apply a = {s, e, index, out};
-    struct before before;
+    struct notice_baseline before;
 
     memset(out, 0, sizeof *out);
     s->term = term;

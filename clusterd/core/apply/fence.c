@@ -141,7 +141,7 @@ int cmd_fence_add(struct apply *a)
     f->level = (uint32_t)a->e->num;
     rc = fence_fill(f, a->e);
     if (rc == 0 && check_params(a, f) == 0 && check_disk_fence(a, f, old) == 0) {
-        fence_inherit(a, f, old);
+        fence_inherit_verification(a, f, old);
         rc = state_add_fence(a->s, f);
     }
     if (rc != 0) {

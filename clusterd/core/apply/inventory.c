@@ -35,7 +35,7 @@ void vm_count_restart(struct apply *a, struct vm *vm)
  * restart is not counted if this is the node's first inventory of the term, or has EVF_FORCE: the node may
  * have stopped its VMs because it lost quorum (S2).
  */
-static void vm_ended_by_itself(struct apply *a, const struct node *n, struct vm *vm, const char *how)
+static void vm_stopped_unexpectedly(struct apply *a, const struct node *n, struct vm *vm, const char *how)
 {
     if (vm->wanted != WANT_RUNNING ||
         (strcmp(how, "shutdown") == 0 && vm_shut_down(vm, vm_move_waits(a->s, vm))) || vm->op != 0) {
@@ -79,23 +79,24 @@ static bool is_suspended(const struct apply *a, const struct vm *vm, const struc
     if (vm->saved.tag != 0) {
         return false;
     }
-    if (vm->op != vm_move_waits(a->s, vm) && (a->s->level < REPLICA_LIVE_LEVEL || !vm_goes_live(a->s, vm))) {
+    if (vm->op != vm_move_waits(a->s, vm) &&
+        (a->s->level < REPLICA_LIVE_LEVEL || !vm_is_failing_over_live(a->s, vm))) {
         return false;
     }
     return vm->copy == NULL || !vm->copy->unsettled;
 }
 
 /* Whether the node reports that it paused the VM because it lost quorum (W5). */
-static bool is_halted(const char *how)
+static bool is_paused_for_quorum(const char *how)
 {
     return strcmp(how, "halted") == 0;
 }
 
 /* Converts a VM's state in an inventory to enum obs_state. Two words refine "paused": "suspended" by an
  * administrator (from level 3), and "halted" because quorum was lost (from level 6). */
-static enum obs_state obs_of(const char *how)
+static enum obs_state parse_reported_state(const char *how)
 {
-    return strcmp(how, "suspended") == 0 || is_halted(how) ? OBS_PAUSED : obs_from_key(how);
+    return strcmp(how, "suspended") == 0 || is_paused_for_quorum(how) ? OBS_PAUSED : obs_from_key(how);
 }
 
 static void inventory_claim(struct apply *a, struct node *n, struct vm *vm, struct claim *c, const char *how)
@@ -109,10 +110,10 @@ static void inventory_claim(struct apply *a, struct node *n, struct vm *vm, stru
         }
         how = "absent";
     }
-    obs = strcmp(how, "shutdown") == 0 ? OBS_ABSENT : obs_of(how);
-    obs = loss_hides(a->s, vm, n->id, obs);
+    obs = strcmp(how, "shutdown") == 0 ? OBS_ABSENT : parse_reported_state(how);
+    obs = loss_adjust_observation(a->s, vm, n->id, obs);
     vm->suspended = vm->suspended || (strcmp(how, "suspended") == 0 && is_suspended(a, vm, c));
-    c->halted = obs == OBS_UNKNOWN ? c->halted : is_halted(how);
+    c->halted = obs == OBS_UNKNOWN ? c->halted : is_paused_for_quorum(how);
     claim_seen(a, vm, c, obs); /* valid evidence: the node's own report, and no job is running (C1) */
     if (obs == OBS_ABSENT) {
         vm->changed = a->index;
@@ -120,7 +121,7 @@ static void inventory_claim(struct apply *a, struct node *n, struct vm *vm, stru
             memset(&vm->end, 0, sizeof vm->end); /* the recorded cause belongs to an earlier stop */
         }
         if (ran) {
-            vm_ended_by_itself(a, n, vm, how);
+            vm_stopped_unexpectedly(a, n, vm, how);
         } else if (a->s->level >= 2 && strcmp(how, "shutdown") == 0) {
             /* The guest shut down while its state was unknown. */
             (void)vm_shut_down(vm, vm_move_waits(a->s, vm));
@@ -136,27 +137,27 @@ static void inventory_claim(struct apply *a, struct node *n, struct vm *vm, stru
 
 /* Raises an alarm for a VM found on a node without a claim. This is expected if fencing blocked the node's
  * disk access, and the cluster then just stops that copy (D7). */
-static void alarm_surprise(struct apply *a, const struct node *n, const struct vm *vm, const char *how)
+static void alarm_unexpected_vm(struct apply *a, const struct node *n, const struct vm *vm, const char *how)
 {
-    if (vm_is_cut_off(a->s, vm, n->id)) {
+    if (vm_is_disk_fenced(a->s, vm, n->id)) {
         return;
     }
-    if (is_halted(how) && vm->owner != 0) {
+    if (is_paused_for_quorum(how) && vm->owner != 0) {
         alarm_raise(a,
                     "VM '%s' was found paused on node '%s', although the cluster believed that the node had "
                     "been powered off; this stale copy will be stopped",
                     vm->name, n->name);
     } else {
         alarm_raise(a, "VM '%s' was found %s on node '%s', where the cluster did not start it", vm->name,
-                    obs_key(obs_of(how)), n->name);
+                    obs_key(parse_reported_state(how)), n->name);
     }
 }
 
 /* Handles a cluster VM found on a node that has no claim. Records a claim, so that the VM is not started
  * anywhere else. */
-static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, const char *how)
+static void inventory_unexpected_vm(struct apply *a, struct node *n, struct vm *vm, const char *how)
 {
-    enum obs_state obs = obs_of(how);
+    enum obs_state obs = parse_reported_state(how);
     struct claim *c;
     bool taken;
 
@@ -167,13 +168,13 @@ static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, c
                     vm->name, n->name);
         return;
     }
-    alarm_surprise(a, n, vm, how);
+    alarm_unexpected_vm(a, n, vm, how);
     taken = vm->owner == 0 && (obs == OBS_RUNNING || (obs == OBS_PAUSED && a->s->level >= 2));
     if (taken) {
         vm->suspended = vm->claims == 0 && strcmp(how, "suspended") == 0;
         /* Adopt a VM that ran before it was added, even if a full disk paused it (REQ-F7). */
         vm->owner = n->id;
-        vm_should_run(vm);
+        vm_set_wanted_running(vm);
         vm->found = a->s->level >= 3;
     }
     if (a->s->level >= 3 && obs == OBS_RUNNING) {
@@ -183,7 +184,7 @@ static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, c
     c = &vm->claim[vm->claims++];
     c->node = n->id;
     c->index = a->index;
-    c->halted = is_halted(how);
+    c->halted = is_paused_for_quorum(how);
     /* C5, W5: the VM may have run elsewhere since this copy was paused, for example by a failed migration. */
     c->half = !taken && (c->halted || (obs == OBS_PAUSED && vm->abroad == ABROAD_NO && a->s->level >= 7));
     claim_seen(a, vm, c, obs);
@@ -191,7 +192,7 @@ static void inventory_surprise(struct apply *a, struct node *n, struct vm *vm, c
 }
 
 /* Fast path: whether the inventory only confirms that the VM runs on this node, as it does for most VMs. */
-static bool says_nothing_new(const struct node *n, const struct vm *vm, const char *how)
+static bool is_unchanged_running(const struct node *n, const struct vm *vm, const char *how)
 {
     const struct claim *c = &vm->claim[0];
 
@@ -222,17 +223,17 @@ static void inventory_vm(struct apply *a, struct node *n, struct vm *vm, const c
     vm->inventoried = a->index;
     /* An inventory taken before the VM's last change is outdated. While a job runs, only the job's result
      * counts as evidence (C1). */
-    if (vm->job != 0 || e->index < vm->changed || says_nothing_new(n, vm, how)) {
+    if (vm->job != 0 || e->index < vm->changed || is_unchanged_running(n, vm, how)) {
         return;
     }
     state_touch(a->s, vm);
-    if ((e->flags & EVF_COMPLETE) != 0 && (how == NULL || obs_of(how) != OBS_UNKNOWN)) {
+    if ((e->flags & EVF_COMPLETE) != 0 && (how == NULL || parse_reported_state(how) != OBS_UNKNOWN)) {
         vm->unseen &= ~NODE_BIT(n->id);
     }
     if (c != NULL) {
         inventory_claim(a, n, vm, c, how);
-    } else if (how != NULL && obs_of(how) > OBS_ABSENT) {
-        inventory_surprise(a, n, vm, how);
+    } else if (how != NULL && parse_reported_state(how) > OBS_ABSENT) {
+        inventory_unexpected_vm(a, n, vm, how);
     }
 }
 
@@ -266,7 +267,7 @@ int apply_vm_ended(struct apply *a)
 {
     const struct event *e = a->e;
     struct node *n = state_node(a->s, e->node);
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
     const char *cause = event_get(e, "cause");
     bool wished;
@@ -307,7 +308,7 @@ int apply_inventory(struct apply *a)
             inventory_vm(a, n, vm, e->kv[i].value);
         }
     }
-    replicas_lived_on(a, n);
+    replicas_clear_unconfirmed(a, n);
     on = state_on(a->s, n->id, &count);
     for (unsigned i = 0; i < count; i++) {
         if (on[i]->inventoried != a->index) {

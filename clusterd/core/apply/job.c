@@ -324,12 +324,13 @@ static int check_copy(struct apply *a, const struct vm *vm)
                       "node '%s' has not confirmed that it sees the shared storage of volume '%s' (D9)",
                       a->s->node[a->e->node].name, v->name);
     }
-    if (!waste && !copy_finds_devices(a->s, vm, a->e->node)) {
+    if (!waste && !copy_devices_identified(a->s, vm, a->e->node)) {
         return reject(a, RC_REFUSED,
                       "disk '%.200s' on node '%s' may not be the same disk that VM '%s' uses (D1)",
                       vm_device(a->s, vm), a->s->node[a->e->node].name, vm->name);
     }
-    return vm->copy == NULL || (waste && (vm->copy->agent_on != 0 || copy_waste(a->s, vm, NULL) == 0))
+    return vm->copy == NULL ||
+                   (waste && (vm->copy->agent_on != 0 || copy_list_deletable(a->s, vm, NULL) == 0))
                ? reject(a, RC_REFUSED, "VM '%s' has no disk files waiting to be %s", vm->name,
                         waste ? "deleted" : "moved")
                : check_groups(a, vm);
@@ -372,11 +373,20 @@ static int check_arrival(struct apply *a, const struct vm *vm)
 static int check_vm_job(struct apply *a, enum job_kind kind, const struct vm *vm)
 {
     static int (*const checks[JOB_KINDS])(struct apply * a, const struct vm *vm) = {
-        [JOB_START] = check_launch,    [JOB_RESTORE] = check_launch,  [JOB_SAVE] = check_save,
-        [JOB_MIGRATE] = check_migrate, [JOB_RESUME] = check_resume,   [JOB_TAKE_OVER] = check_arrival,
-        [JOB_MIRROR] = check_copy,     [JOB_SETTLE] = check_copy,     [JOB_COPY] = check_copy,
-        [JOB_DELETE] = check_copy,     [JOB_HAND_OVER] = check_away,  [JOB_ASK] = check_away,
-        [JOB_RELEASE] = check_away,    [JOB_MAKE_DISKS] = check_copy,
+        [JOB_START] = check_launch,
+        [JOB_RESTORE] = check_launch,
+        [JOB_SAVE] = check_save,
+        [JOB_MIGRATE] = check_migrate,
+        [JOB_RESUME] = check_resume,
+        [JOB_TAKE_OVER] = check_arrival,
+        [JOB_MIRROR] = check_copy,
+        [JOB_SETTLE] = check_copy,
+        [JOB_COPY] = check_copy,
+        [JOB_DELETE] = check_copy,
+        [JOB_HAND_OVER] = check_external_job,
+        [JOB_ASK] = check_external_job,
+        [JOB_RELEASE] = check_external_job,
+        [JOB_MAKE_DISKS] = check_copy,
     };
     const struct job_row *row = job_row(kind);
     const struct op *o = state_op(a->s, vm->op);
@@ -482,7 +492,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
         return a->out->rc;
     }
     if (kind == JOB_START) {
-        order_started(a, vm);
+        order_count_start(a, vm);
     }
     j = state_add_job(a->s, a->index, kind);
     if (j == NULL) {
@@ -491,7 +501,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
     enter_claims(a, vm, job_row(kind)->enters);
     placeholders_job_begins(a, vm, kind);
     if (e->to != 0) { /* it migrates, in any way */
-        turn_take(a, vm);
+        member_take_turn(a, vm);
     }
     if (kind == JOB_SAVE) {
         vm_saved_path(a->s, vm, vm->saved.path);
@@ -501,7 +511,7 @@ static int apply_vm_job(struct apply *a, enum job_kind kind)
     vm->changed = a->index;
     copy_begins(a, vm, kind);
     images_job_begins(a, vm, kind);
-    away_begins(a, vm, kind);
+    external_job_begins(a, vm, kind);
     o = state_op(a->s, vm->op);
     if (o != NULL) {
         op_become(a, o, OPS_RUNNING);
@@ -595,7 +605,7 @@ static int apply_volume_job(struct apply *a)
     }
     v->busy |= NODE_BIT(a->e->node);
     if (volume_is_exclusive(v)) {
-        exclusive_begins(v, (enum job_kind)a->e->num, a->e->node);
+        exclusive_job_begins(v, (enum job_kind)a->e->num, a->e->node);
     }
     if (a->e->num == JOB_LOCK_HOLD) {
         v->prover = a->e->node;
@@ -637,7 +647,7 @@ int apply_job(struct apply *a)
         a->out->rc = refuse_level(&a->out->err, row->word, row->since, a->s->level);
         return a->out->rc;
     }
-    if (job_is_of_sleep(kind)) {
+    if (is_power_saving_job(kind)) {
         rc = sleep_apply_job(a, kind);
     } else if (job_is_of_rolling(kind)) {
         rc = rolling_apply_job(a, kind);
@@ -666,7 +676,7 @@ int apply_job(struct apply *a)
     text_copy(j->subject, sizeof j->subject, e->subject);
     if (event_get(e, "network") != NULL) {
         text_copy(j->network, sizeof j->network, event_get(e, "network"));
-        network_taken(a->s, j->op, j->network);
+        network_record_used(a->s, j->op, j->network);
     }
     return 0;
 }

@@ -52,7 +52,7 @@ void node_drop_jobs(struct apply *a, uint32_t node, bool orphan_fences)
     for (unsigned i = 0; i < s->volumes; i++) {
         volume_forget(s->volume[i], node);
     }
-    volumes_remove(a);
+    volumes_finish_removals(a);
 }
 
 /* L1: what kept VMs from starting may have been in force by a node that is off now, say an image lock; or a
@@ -304,7 +304,7 @@ int apply_node_up(struct apply *a)
                     "node '%s' was reported as fenced, but it has reappeared without having rebooted; its "
                     "fence device is unreliable",
                     n->name);
-        fence_distrust(a->s, n->id); /* N5 */
+        fence_revoke_verification(a->s, n->id); /* N5 */
     }
     if (n->id != 0 && n->outcast && !new_boot) {
         outcast_is_back(a, n);
@@ -371,7 +371,7 @@ int apply_node_lost(struct apply *a)
     }
     node_lose(a, n, daemon_only ? NODE_GRACE : NODE_UNCLEAN);
     if (!daemon_only) {
-        losses_count(a, n);
+        losses_record(a, n);
     }
     return 0;
 }

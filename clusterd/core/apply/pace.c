@@ -5,7 +5,7 @@
 #include "core/apply/apply.h"
 
 /* Counts the other live migrations that are leaving the same node. */
-static unsigned beside(const struct state *s, const struct job *j)
+static unsigned count_parallel_migrations(const struct state *s, const struct job *j)
 {
     unsigned n = 0;
 
@@ -15,7 +15,7 @@ static unsigned beside(const struct state *s, const struct job *j)
     return n;
 }
 
-static uint32_t took_ms(const struct apply *a, const struct op *o)
+static uint32_t job_duration_ms(const struct apply *a, const struct op *o)
 {
     int64_t ms = o != NULL && o->job_ms != 0 ? a->e->time_ms - o->job_ms : 0;
 
@@ -44,35 +44,36 @@ void pace_learn(struct apply *a, struct vm *vm, const struct job *j)
     }
     if (a->e->num != 0) {
         if (!limited) {
-            pace_tried(p, event_get(a->e, "tried"), beside(a->s, j), a->s->level);
+            pace_record_aborted(p, event_get(a->e, "tried"), count_parallel_migrations(a->s, j), a->s->level);
         }
         return;
     }
     if (j->kind == JOB_START && a->s->level >= 7) {
-        vm->pace.start_ms = took_ms(a, o);
+        vm->pace.start_ms = job_duration_ms(a, o);
     }
     if (j->kind == JOB_MIGRATE) {
         const char *said = event_get(a->e, "migrated");
 
         if (!limited) {
-            pace_migrated(p, &vm->pace, said, took_ms(a, o), beside(a->s, j), a->s->level);
+            pace_record_migration(p, &vm->pace, said, job_duration_ms(a, o),
+                                  count_parallel_migrations(a->s, j), a->s->level);
         }
         if (o != NULL) {
-            o->stood_ms = (uint32_t)pace_figure(said, "downtime_ms");
+            o->stood_ms = (uint32_t)pace_parse_number(said, "downtime_ms");
         }
         return;
     }
     if (j->kind == JOB_SAVE) {
-        pace_saved(p, &vm->pace, event_get(a->e, "saved"), a->s->level);
+        pace_record_save(p, &vm->pace, event_get(a->e, "saved"), a->s->level);
     } else if (j->kind == JOB_RESTORE) {
-        pace_restored(p, &vm->pace, event_get(a->e, "restored"));
+        pace_record_restore(p, &vm->pace, event_get(a->e, "restored"));
     } else if (j->kind != JOB_RESUME) {
         return;
     }
     /* The whole job counts as downtime, unless a save reports a shorter pause. */
     if (o != NULL && o->kind == OP_QUICK) {
-        uint64_t still = j->kind == JOB_SAVE ? pace_figure(event_get(a->e, "saved"), "still_ms") : 0;
-        uint32_t took = took_ms(a, o);
+        uint64_t still = j->kind == JOB_SAVE ? pace_parse_number(event_get(a->e, "saved"), "still_ms") : 0;
+        uint32_t took = job_duration_ms(a, o);
 
         o->stood_ms += still != 0 && still < took ? (uint32_t)still : took;
     }

@@ -49,7 +49,7 @@ static void result_migrate(struct apply *a, struct vm *vm, const struct job *j)
     const struct node *n = state_node(a->s, j->to);
 
     if (event_get(a->e, "network") != NULL) { /* another one than was decided on */
-        network_taken(a->s, j->op, event_get(a->e, "network"));
+        network_record_used(a->s, j->op, event_get(a->e, "network"));
     }
     if (a->e->num == 0 && a->e->obs == OBS_ABSENT) {
         if (to != NULL && n != NULL && n->state != NODE_OFFLINE) {
@@ -226,7 +226,8 @@ static void result_end(struct apply *a, struct vm *vm, const struct job *j)
  */
 static enum obs_state left_there(const struct apply *a, const struct vm *vm, const struct job *j)
 {
-    return j->kind == JOB_MIGRATE && a->e->num == 0 ? a->e->obs : loss_hides(a->s, vm, j->node, a->e->obs);
+    return j->kind == JOB_MIGRATE && a->e->num == 0 ? a->e->obs
+                                                    : loss_adjust_observation(a->s, vm, j->node, a->e->obs);
 }
 
 static void store_op_results(struct apply *a, const struct job *j)
@@ -264,7 +265,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     } else if (j->kind == JOB_UPDATE && a->e->num == 0) {
         definition_left(vm, event_get(a->e, "left"));
     }
-    away_result(a, vm, j);
+    external_job_result(a, vm, j);
     save_note_suspended(a, vm, late ? OBS_UNKNOWN : seen);
     c = vm_claim(vm, j->node); /* another one may have gone */
     if (c != NULL && j->kind == JOB_RESUME && a->e->num == 0 && seen == OBS_RUNNING) {
@@ -289,7 +290,7 @@ static void result_vm(struct apply *a, struct vm *vm, const struct job *j)
     }
     why = vm_failure(a, vm, j);
     if (why != NULL) {
-        order_unstarted(a, vm, j);
+        order_uncount_start(a, vm, j);
         vm_job_failed(a, vm, j, why);
     } else if (job_row(j->kind)->completes && state_op(a->s, j->op) != NULL) {
         op_finish(a, state_op(a->s, j->op), OPS_DONE, NULL);
@@ -371,7 +372,7 @@ static bool late_success(struct apply *a)
         if (vm->claim[i].from == n->id && vm->claim[i].index == e->id) {
             vm->claim[i].half = false;
             /* D4: the VM has new firmware files there, and its definition may still name the old ones. */
-            if (a->s->level >= 7 && vm->copy != NULL && copy_has_later(vm->copy)) {
+            if (a->s->level >= 7 && vm->copy != NULL && copy_has_postponed(vm->copy)) {
                 vm->copy->unsettled = true;
             }
             return true;
@@ -405,12 +406,12 @@ int apply_job_result(struct apply *a)
                             : e->num == 2 ? POWER_OFF
                                           : POWER_UNKNOWN,
                             e->text ? e->text : NO_REASON(a->s));
-    } else if (job_is_of_sleep(done.kind)) {
+    } else if (is_power_saving_job(done.kind)) {
         sleep_job_ended(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (job_is_of_rolling(done.kind)) {
         rolling_job_ended(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (done.kind == JOB_KEY) {
-        key_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
+        apply_key_result(a, &done, e->num == 0 ? NULL : e->text ? e->text : NO_REASON(a->s));
     } else if (job_row(done.kind)->subject == OF_VOLUME) {
         volume_result(a, &done);
     } else if (done.kind == JOB_ALERT) {
@@ -449,12 +450,12 @@ int apply_job_overdue(struct apply *a)
     vm = state_vm(a->s, gone.subject);
     if (gone.kind == JOB_FENCE_STATUS) {
         result_fence_status(a, &gone, POWER_UNKNOWN, JOB_SILENT(a->s));
-    } else if (job_is_of_sleep(gone.kind)) {
+    } else if (is_power_saving_job(gone.kind)) {
         sleep_job_ended(a, &gone, JOB_SILENT(a->s));
     } else if (job_is_of_rolling(gone.kind)) {
         rolling_job_ended(a, &gone, JOB_SILENT(a->s));
     } else if (gone.kind == JOB_KEY) {
-        key_result(a, &gone, JOB_SILENT(a->s));
+        apply_key_result(a, &gone, JOB_SILENT(a->s));
     } else if (job_row(gone.kind)->subject == OF_VOLUME) {
         volume_job_overdue(a, &gone);
     } else if (gone.kind == JOB_ALERT) {

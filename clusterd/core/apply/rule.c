@@ -172,7 +172,7 @@ static int check_guests(struct apply *a, const struct rule *r)
                       duration_text(HEARTBEAT_MIN_MS).text, duration_text(HEARTBEAT_MAX_MS).text);
     }
     for (unsigned i = 0; i < r->vms; i++) {
-        const struct rule *old = member_rule(r->vm[i]);
+        const struct rule *old = vm_guests_rule(r->vm[i]);
 
         for (unsigned k = 0; old != NULL && k < old->vms; k++) {
             if (!names(r, old->vm[k])) {
@@ -192,8 +192,8 @@ static int check_guests(struct apply *a, const struct rule *r)
 static void replace_guests(struct state *s, const struct rule *r)
 {
     for (unsigned i = 0; r->kind == RULE_GUESTS && i < r->vms; i++) {
-        if (member_rule(r->vm[i]) != r) {
-            state_remove_rule(s, state_rule(s, member_rule(r->vm[i])->id));
+        if (vm_guests_rule(r->vm[i]) != r) {
+            state_remove_rule(s, state_rule(s, vm_guests_rule(r->vm[i])->id));
         }
         if (r->vm[i]->turn.overdue) {
             r->vm[i]->turn = (struct vm_turn){.index = 0};

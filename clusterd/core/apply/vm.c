@@ -117,7 +117,7 @@ int cmd_vm_add(struct apply *a)
     }
     state_touch(a->s, vm);
     if (event_get(e, "from_uri") != NULL) {
-        return vm_arrive(a, vm);
+        return vm_begin_import(a, vm);
     }
     if (event_get_u64(e, "saved", 0) != 0 && vm->disks > 0) { /* H1: its memory has come along */
         vm->saved.tag = event_get_u64(e, "saved", 0);
@@ -142,19 +142,19 @@ static void clear_failures(struct state *s, const struct vm *vm)
 
 int cmd_vm_remove(struct apply *a)
 {
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
 
-    if (vm != NULL && vm_stays_abroad(a, vm)) {
+    if (vm != NULL && vm_abandon_import(a, vm)) {
         return 0;
     }
     if (vm != NULL) {
-        away_is_theirs(a, vm);
+        external_cede_vm(a, vm);
     }
-    if (vm == NULL || vm_not_busy(a, vm) != 0) {
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
     if (vm->claims == 0 && vm->copy != NULL && !vm->copy->wait &&
-        copy_waste(a->s, vm, NULL) > 0) { /* else nobody would know */
+        copy_list_deletable(a->s, vm, NULL) > 0) { /* else nobody would know */
         (void)reject(a, RC_REFUSED, "old disk files of VM '%s' are still waiting to be deleted", vm->name);
         advise(a, "try again in a moment");
         return RC_REFUSED;
@@ -182,7 +182,7 @@ int cmd_vm_remove(struct apply *a)
 
 int cmd_vm_set(struct apply *a)
 {
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     struct vm_settings set;
 
     if (vm == NULL) {

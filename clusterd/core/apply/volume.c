@@ -62,7 +62,7 @@ void volume_forget(struct volume *v, uint32_t node)
     v->refused &= others;
     v->granted &= others;
     v->proven[node] = 0;
-    identity_forget(v, node);
+    identity_clear_node(v, node);
     for (uint32_t i = 1; i <= NODES_MAX; i++) {
         v->proven[i] &= others;
     }
@@ -78,7 +78,7 @@ static void note_luns(struct apply *a, struct volume *v, uint32_t node)
     const char *luns = event_get(a->e, "luns");
 
     if (a->s->level >= 6 && volume_luns_differ(v, node, luns)) {
-        volume_note_luns(v, node, luns);
+        volume_record_luns(v, node, luns);
         state_touch(a->s, NULL);
     }
 }
@@ -90,7 +90,7 @@ static void note_luns(struct apply *a, struct volume *v, uint32_t node)
 static void note_latency(struct apply *a, struct volume *v)
 {
     uint64_t ms = event_get_u64(a->e, "latency_ms", UINT64_MAX);
-    uint32_t slow = ms <= UINT32_MAX ? order_slow_after(a->s, v, ms) : v->slow;
+    uint32_t slow = ms <= UINT32_MAX ? order_next_throttle(a->s, v, ms) : v->slow;
 
     if (slow != v->slow) {
         v->slow = slow;
@@ -114,17 +114,17 @@ int apply_volume_seen(struct apply *a)
         v->free_bytes = event_get_u64(e, "free_bytes", v->free_bytes);
         note_luns(a, v, e->node);
         note_latency(a, v);
-        identity_learn(a, v);
+        identity_record_report(a, v);
         v->written |= v->lost != 0 ? NODE_BIT(e->node) : 0;
         return 0;
     }
     if (a->s->level >= IDENTITY_LEVEL && event_get(e, "different") != NULL) {
-        identity_differs(a, v, e->node);
+        identity_mark_different(a, v, e->node);
         return 0;
     }
     state_touch(a->s, NULL);
     volume_forget(v, e->node);
-    volume_lose(a, v, e->node);
+    volume_mark_lost(a, v, e->node);
     text_format(v->error, sizeof v->error,
                 WORDING(a->s, "the volume failed on node '%s': %s", "it has failed on node '%s': %s"),
                 a->s->node[e->node].name, e->text ? e->text : "no reason given");
@@ -172,8 +172,8 @@ static bool is_lock(enum job_kind kind)
 static void start_failed(struct apply *a, struct volume *v, const struct job *j)
 {
     for (unsigned i = 0; i < a->s->vms && j->kind == JOB_VOLUME_START; i++) {
-        if (vm_claim(a->s->vm[i], j->node) != NULL && vm_is_on(a->s->vm[i], v)) {
-            volume_lose(a, v, j->node);
+        if (vm_claim(a->s->vm[i], j->node) != NULL && vm_uses_volume(a->s->vm[i], v)) {
+            volume_mark_lost(a, v, j->node);
             return;
         }
     }
@@ -197,12 +197,12 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, a->e->text ? a->e->text : "no reason given");
         if (event_get(a->e, "dead") != NULL && a->s->level >= 6) {
-            volume_dies(a, v, j->node);
+            volume_mark_stale_mount(a, v, j->node);
         } else if (a->s->level < IDENTITY_LEVEL || !identity_is_other_storage(a->e)) {
             start_failed(a, v, j);
         }
         if (j->kind == JOB_VOLUME_STOP) {
-            volume_stays_mounted(a, v, j->node);
+            volume_unmount_failed(a, v, j->node);
         }
         return;
     }
@@ -217,7 +217,7 @@ static void result_volume(struct apply *a, struct volume *v, const struct job *j
         note_luns(a, v, j->node);
     }
     v->online = j->kind == JOB_VOLUME_START ? v->online | bit : v->online & ~bit;
-    volume_regain(a, v, j->node);
+    volume_mark_regained(a, v, j->node);
 }
 
 void volume_result(struct apply *a, const struct job *j)
@@ -235,7 +235,7 @@ void volume_result(struct apply *a, const struct job *j)
         result_volume(a, v, j);
         identity_job_ended(a, v, j, first);
     }
-    volumes_remove(a);
+    volumes_finish_removals(a);
 }
 
 void volume_job_overdue(struct apply *a, const struct job *j)
@@ -253,12 +253,12 @@ void volume_job_overdue(struct apply *a, const struct job *j)
                     a->s->node[j->node].name, JOB_SILENT(a->s));
         start_failed(a, v, j);
         if (j->kind == JOB_VOLUME_STOP) {
-            volume_stays_mounted(a, v, j->node);
+            volume_unmount_failed(a, v, j->node);
         }
         if (is_lock(j->kind)) {
             v->unproven |= NODE_BIT(j->node);
             v->holding = v->holding && j->kind != JOB_LOCK_HOLD;
         }
     }
-    volumes_remove(a);
+    volumes_finish_removals(a);
 }

@@ -22,7 +22,7 @@ static int check_directory(struct apply *a, const char *source, char out[PATH_SI
 }
 
 /* Rejects a source that is nested with another volume's, because a disk would then belong to both volumes. */
-static int check_apart(struct apply *a, const char *source)
+static int check_no_overlap(struct apply *a, const char *source)
 {
     for (unsigned i = 0; i < a->s->volumes; i++) {
         const struct volume *v = a->s->volume[i];
@@ -48,12 +48,12 @@ static int check_devices(struct apply *a, const char *source, char out[PATH_SIZE
         return RC_USAGE;
     }
     text_copy(out, PATH_SIZE, source);
-    return check_apart(a, source);
+    return check_no_overlap(a, source);
 }
 
-static int check_server(struct apply *a, const char *source, char out[PATH_SIZE])
+static int check_network_source(struct apply *a, const char *source, char out[PATH_SIZE])
 {
-    const char *why = net_source(source, out), *secret = event_get(a->e, "secret");
+    const char *why = net_source_normalize(source, out), *secret = event_get(a->e, "secret");
 
     if (why != NULL) {
         (void)reject(a, RC_USAGE, "'%.200s' is not a valid source for a network volume: %s", source, why);
@@ -63,11 +63,11 @@ static int check_server(struct apply *a, const char *source, char out[PATH_SIZE]
     if (secret != NULL && (strlen(secret) != 36 || strspn(secret, "0123456789abcdef-") != 36)) {
         return reject(a, RC_USAGE, "'%.40s' is not a valid libvirt secret UUID", secret);
     }
-    return check_apart(a, out);
+    return check_no_overlap(a, out);
 }
 
 /* Validates the block device and the OCF agents of an exclusive volume (D5). */
-static int check_alone(struct apply *a, const char *source, char out[PATH_SIZE])
+static int check_exclusive_source(struct apply *a, const char *source, char out[PATH_SIZE])
 {
     const char *agents = event_get(a->e, "agents");
 
@@ -94,8 +94,8 @@ static const struct type {
 } types[] = {
     {"directory", 0, NULL, NULL, check_directory},
     {"device", 6, NULL, NULL, check_devices},
-    {"network", 6, "secret", "--secret applies only to volumes of type network", check_server},
-    {"exclusive", 6, "agents", "--agent applies only to volumes of type exclusive", check_alone},
+    {"network", 6, "secret", "--secret applies only to volumes of type network", check_network_source},
+    {"exclusive", 6, "agents", "--agent applies only to volumes of type exclusive", check_exclusive_source},
 };
 
 static int check_type(struct apply *a, const char *word, const char *source, char out[PATH_SIZE])
@@ -125,7 +125,7 @@ static int check_type(struct apply *a, const char *word, const char *source, cha
 }
 
 /* Rejects a name or a source that another volume already has. */
-static int check_new(struct apply *a, const char *source)
+static int check_not_duplicate(struct apply *a, const char *source)
 {
     if (state_volume(a->s, a->e->subject) != NULL) {
         return reject(a, RC_REFUSED, "volume '%s' already exists", a->e->subject);
@@ -154,7 +154,7 @@ int cmd_volume_add(struct apply *a)
         (given != NULL && strlen(given) >= PATH_SIZE)) {
         return reject(a, RC_USAGE, "volume '%s' needs an absolute path as its source", a->e->subject);
     }
-    if (check_type(a, type != NULL ? type : "", wanted, source) != 0 || check_new(a, source) != 0) {
+    if (check_type(a, type != NULL ? type : "", wanted, source) != 0 || check_not_duplicate(a, source) != 0) {
         return a->out->rc;
     }
     v = calloc(1, sizeof *v);
@@ -169,7 +169,7 @@ int cmd_volume_add(struct apply *a)
         text_copy(v->secret, sizeof v->secret, event_get(a->e, "secret"));
     } else if (volume_is_exclusive(v)) {
         text_copy(v->agents, sizeof v->agents, event_get(a->e, "agents"));
-        exclusive_added(a->s, v);
+        exclusive_claim_all_nodes(a->s, v);
     }
     if ((a->e->flags & EVF_FORCE) != 0 && a->s->level >= IDENTITY_LEVEL) {
         v->id.accepted = ~(node_set)0; /* accept the storage even if another cluster owns it (D9) */

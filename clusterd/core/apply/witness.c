@@ -8,7 +8,7 @@
 
 /* Returns why the device is local to a host, or NULL. A local device cannot be the witness, because it
  * fails with its host, and each host would see a different one. */
-static const char *is_of_host(const char *path)
+static const char *why_host_local(const char *path)
 {
     static const char *const kinds[][2] = {
         {"/dev/loop", "a loop device is backed by a file that is local to one host"},
@@ -26,7 +26,7 @@ static const char *is_of_host(const char *path)
     return NULL;
 }
 
-static int take_device(struct apply *a, struct witness *w)
+static int read_witness_device(struct apply *a, struct witness *w)
 {
     const char *path = event_get(a->e, "path");
 
@@ -34,11 +34,11 @@ static int take_device(struct apply *a, struct witness *w)
         strlen(path) >= sizeof w->path) {
         return reject(a, RC_USAGE, "the witness must be a volume name or a device path under /dev");
     }
-    if (is_of_host(path) != NULL) {
+    if (why_host_local(path) != NULL) {
         (void)reject(a, RC_REFUSED,
                      "'%.200s' cannot be the witness, because it is not shared storage outside the cluster's "
                      "hosts: %s (A12)",
-                     path, is_of_host(path));
+                     path, why_host_local(path));
         advise(a, "use a shared volume, or a small LUN that all hosts can access");
         return RC_REFUSED;
     }
@@ -47,12 +47,12 @@ static int take_device(struct apply *a, struct witness *w)
 }
 
 /* Sets the witness's path from the command, which names either a volume or a device. */
-static int take_path(struct apply *a, struct witness *w)
+static int read_witness_path(struct apply *a, struct witness *w)
 {
     const struct volume *v = a->e->subject[0] != '\0' ? state_volume(a->s, a->e->subject) : NULL;
 
     if (a->e->subject[0] == '\0') {
-        return take_device(a, w);
+        return read_witness_device(a, w);
     }
     if (v == NULL || v->removing) {
         return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
@@ -80,7 +80,7 @@ int cmd_witness_add(struct apply *a)
         advise(a, "remove the current witness first: clusterctl quorum witness remove");
         return a->out->rc;
     }
-    if (take_path(a, &w) != 0) {
+    if (read_witness_path(a, &w) != 0) {
         return a->out->rc;
     }
     a->s->witness = w;

@@ -26,7 +26,7 @@ void c_bool(struct codec *c, bool *v);
 unsigned c_range(struct codec *c, unsigned v, unsigned count);
 void c_str(struct codec *c, char *s, size_t size);
 /* Codes a string of up to `max` bytes. Decoding allocates the string. */
-void c_dup(struct codec *c, char **s, size_t max);
+void c_alloc_str(struct codec *c, char **s, size_t max);
 void c_node_id(struct codec *c, uint32_t *id);
 /* Codes an option that exists from feature level `level` on. Below that level, *v keeps its default. */
 void c_option(struct codec *c, uint32_t *v, unsigned level);
@@ -39,7 +39,7 @@ void c_fields(struct codec *c, const struct object_type *type, void *object);
 #define C_STR(c, array)               c_str((c), (array), sizeof(array))
 
 /* ---- codec/images.c ---- */
-void c_removed(struct codec *c, struct state *s);
+void c_removed_vms(struct codec *c, struct state *s);
 
 /* ---- codec/object.c ---- */
 /* Codes the cluster-wide values, such as the term, the witness and the options, and all nodes. */

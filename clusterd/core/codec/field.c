@@ -66,7 +66,7 @@ void c_str(struct codec *c, char *s, size_t size)
     }
 }
 
-void c_dup(struct codec *c, char **s, size_t max)
+void c_alloc_str(struct codec *c, char **s, size_t max)
 {
     if (c->w != NULL) {
         buf_str(c->w, *s);
@@ -128,7 +128,7 @@ static void c_field(struct codec *c, const struct field *f, void *object)
 
 /* Fast path of c_field() for a number, a flag or an empty string. Most fields are of these types, and
  * every digest encodes all fields. Returns false for any other field, or if the buffer has to grow. */
-static bool write_short(struct buf *b, const struct field *f, const void *object)
+static bool encode_field_fast(struct buf *b, const struct field *f, const void *object)
 {
     const void *at = (const char *)object + f->offset;
     uint64_t value = 0;
@@ -161,7 +161,7 @@ void c_fields(struct codec *c, const struct object_type *type, void *object)
     struct buf *b = c->w;
 
     for (const struct field *f = type->field; f < end; f++) {
-        if (f->level <= level && (b == NULL || !write_short(b, f, object))) {
+        if (f->level <= level && (b == NULL || !encode_field_fast(b, f, object))) {
             c_field(c, f, object);
         }
     }

@@ -2,7 +2,7 @@
 #include "core/codec/codec.h"
 #include "core/vm/images.h"
 
-void c_removed(struct codec *c, struct state *s)
+void c_removed_vms(struct codec *c, struct state *s)
 {
     if (c->level < IMAGES_LEVEL) {
         return;
@@ -11,7 +11,7 @@ void c_removed(struct codec *c, struct state *s)
     for (unsigned i = 0; i < s->removeds; i++) {
         C_STR(c, s->removed[i].uuid);
         c_bool(c, &s->removed[i].sealed);
-        c_dup(c, &s->removed[i].xml, EVENT_TEXT_MAX);
-        c_dup(c, &s->removed[i].record, IMAGE_RECORD_MAX);
+        c_alloc_str(c, &s->removed[i].xml, EVENT_TEXT_MAX);
+        c_alloc_str(c, &s->removed[i].record, IMAGE_RECORD_MAX);
     }
 }

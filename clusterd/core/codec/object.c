@@ -89,8 +89,8 @@ void c_notice(struct codec *c, struct notice *n)
 void c_processor(struct codec *c, struct processor *p)
 {
     c_u64(c, &p->id);
-    c_dup(c, &p->features, EVENT_TEXT_MAX);
-    c_dup(c, &p->models, EVENT_TEXT_MAX);
+    c_alloc_str(c, &p->features, EVENT_TEXT_MAX);
+    c_alloc_str(c, &p->models, EVENT_TEXT_MAX);
 }
 
 static void c_options(struct codec *c, struct options *o)

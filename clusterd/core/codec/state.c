@@ -31,7 +31,7 @@ static void encode(const struct state *s, struct buf *b, struct hash *digest)
 
     buf_u32(b, s->level);
     c_head(&c, &head);
-    c_removed(&c, &head);
+    c_removed_vms(&c, &head);
     buf_u32(b, s->vms);
     for (unsigned i = 0; i < s->vms; i++) {
         c_fields(&c, &vm_type, s->vm[i]);
@@ -329,7 +329,7 @@ struct state *state_decode(const void *data, size_t len, struct err *err)
     r.bad = r.bad || s->level == 0;
     if (!r.bad) {
         c_head(&c, s);
-        c_removed(&c, s);
+        c_removed_vms(&c, s);
         read_vms(s, &c);
         read_volumes(s, &c);
         read_fences(s, &c);

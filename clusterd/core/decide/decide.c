@@ -30,7 +30,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
     d->w = w;
     d->out = out;
     d->used = s->used;
-    d->live_closed = live_closed(s);
+    d->live_closed = live_excluded_nodes(s);
     d->to_update = rolling_pending(s);
     d->placed = malloc((s->vms + 1) * sizeof(struct vm *));
     if (d->placed == NULL) {
@@ -50,7 +50,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
     for (unsigned i = 0; i < s->fences && !d->has_keys; i++) {
         d->has_keys = fence_has_keys(s, s->fence[i]);
     }
-    order_count(s);
+    order_count_booting(s);
     for (unsigned i = 0; i < s->jobs; i++) {
         const struct job *j = &s->job[i];
         const struct op *o = j->kind == JOB_START ? NULL : state_op(s, j->op); /* that is no move */
@@ -66,7 +66,7 @@ void decide_init(struct decide *d, const struct state *s, const struct world *w,
             d->arriving[o->kind == OP_STORAGE ? j->to : o->to]++;
         }
     }
-    drain_look_ahead(d);
+    drain_update_forecasts(d);
 }
 
 void decide_fini(struct decide *d)
@@ -315,8 +315,8 @@ static bool is_settled(const struct decide *d, const struct vm *vm)
     if (vm->job != 0) {
         return true; /* its end is such a fact */
     }
-    if (vm->op != 0 || vm->abroad != ABROAD_NO || copy_is_due(d->s, vm) || (n != NULL && n->op != 0) ||
-        (home != NULL && home->op != 0)) {
+    if (vm->op != 0 || vm->abroad != ABROAD_NO || copy_cleanup_is_due(d->s, vm) ||
+        (n != NULL && n->op != 0) || (home != NULL && home->op != 0)) {
         return false;
     }
     if (vm->claims == 0) {
@@ -331,7 +331,7 @@ static bool is_settled(const struct decide *d, const struct vm *vm)
 static bool lacks_slot(const struct decide *d, const struct vm *vm)
 {
     return d->starts[vm->queued] >= d->s->opt.starts_per_node ||
-           (vm->nodes_lost_in_start == 0 && vm->set.start_after[0] == '\0' && !order_lets(d, vm));
+           (vm->nodes_lost_in_start == 0 && vm->set.start_after[0] == '\0' && !order_allows_start(d, vm));
 }
 
 bool decide_stuck(const struct decide *d, const struct vm *vm)

@@ -14,7 +14,7 @@
 
 /* Finds the node's lowest fence level, from `level` upwards, that still has work to do. Returns that
  * level's first device by name, or NULL. */
-static const struct fence_device *level_from(const struct state *s, uint32_t node, uint64_t level)
+static const struct fence_device *first_level_from(const struct state *s, uint32_t node, uint64_t level)
 {
     const struct fence_device *best = NULL;
 
@@ -22,45 +22,47 @@ static const struct fence_device *level_from(const struct state *s, uint32_t nod
         const struct fence_device *f = s->fence[i];
 
         if ((f->nodes & NODE_BIT(node)) != 0 && f->level >= level &&
-            (best == NULL || f->level < best->level) && !fence_level_is_over(s, node, f->level)) {
+            (best == NULL || f->level < best->level) && !fence_level_is_done(s, node, f->level)) {
             best = f;
         }
     }
     return best;
 }
 
-/* Like level_from(), but skips levels with an unverified device, whose plug may belong to another host
+/* Like first_level_from(), but skips levels with an unverified device, whose plug may belong to another host
  * (N5). */
-static const struct fence_device *verified_from(const struct state *s, uint32_t node, uint64_t level)
+static const struct fence_device *first_verified_level_from(const struct state *s, uint32_t node,
+                                                            uint64_t level)
 {
-    const struct fence_device *f = level_from(s, node, level);
+    const struct fence_device *f = first_level_from(s, node, level);
 
     while (f != NULL && fence_level_unverified(s, node, f->level) != NULL) {
-        f = level_from(s, node, (uint64_t)f->level + 1);
+        f = first_level_from(s, node, (uint64_t)f->level + 1);
     }
     return f;
 }
 
 /* Chooses the fence level for attempt number `try`, cycling through the verified levels. Returns its first
  * device, or NULL. *levels receives the number of verified levels. */
-static const struct fence_device *fence_pick(const struct state *s, uint32_t node, uint32_t try,
-                                             unsigned *levels)
+static const struct fence_device *fence_pick_level(const struct state *s, uint32_t node, uint32_t try,
+                                                   unsigned *levels)
 {
-    const struct fence_device *f = verified_from(s, node, 0);
+    const struct fence_device *f = first_verified_level_from(s, node, 0);
 
     *levels = 0;
-    for (const struct fence_device *l = f; l != NULL; l = verified_from(s, node, (uint64_t)l->level + 1)) {
+    for (const struct fence_device *l = f; l != NULL;
+         l = first_verified_level_from(s, node, (uint64_t)l->level + 1)) {
         ++*levels;
     }
     for (try = *levels == 0 ? 0 : try % *levels; try > 0; try--) {
-        f = verified_from(s, node, (uint64_t)f->level + 1);
+        f = first_verified_level_from(s, node, (uint64_t)f->level + 1);
     }
     return f;
 }
 
 /* Lists f and the following devices of its level, as in "'pdu1' and 'pdu2'". */
-static const char *fence_names(const struct state *s, uint32_t node, const struct fence_device *f,
-                               char out[TEXT_SIZE])
+static const char *format_level_devices(const struct state *s, uint32_t node, const struct fence_device *f,
+                                        char out[TEXT_SIZE])
 {
     size_t len = 0;
 
@@ -80,7 +82,7 @@ static const char *fence_names(const struct state *s, uint32_t node, const struc
  */
 uint32_t fence_executor(const struct decide *d, const struct fence_device *f, uint32_t target, uint32_t round)
 {
-    node_set able = d->w->present & ~d->w->unstored & fence_hands(d->s, f, target);
+    node_set able = d->w->present & ~d->w->unstored & fence_capable_nodes(d->s, f, target);
     uint32_t online[NODES_MAX], joining[NODES_MAX], n = 0, m = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -120,7 +122,7 @@ bool fence_is_spent(const struct state *s, const struct node *n)
 {
     unsigned levels;
 
-    (void)fence_pick(s, n->id, 0, &levels);
+    (void)fence_pick_level(s, n->id, 0, &levels);
     return n->fence_tries >= op_row(OP_FENCE)->tries * levels;
 }
 
@@ -140,7 +142,7 @@ static void note_watchdog(struct decide *d, const struct node *n)
 
 /* Whether the node gets a grace period before fencing, because it disappeared when the whole cluster lost
  * quorum or power. If so, records the reason for `explain`. */
-static bool may_return(struct decide *d, const struct node *n)
+static bool has_rejoin_grace(struct decide *d, const struct node *n)
 {
     if (d->s->startup && n->loss < d->s->cold.index && d->s->level >= 2) {
         decide_note(d, "the node was already lost before the cluster restarted; it will be fenced unless it "
@@ -163,7 +165,7 @@ static void note_unfenced(struct decide *d, const struct node *n)
         note_watchdog(d, n);
     } else if (fence_node_unverified(d->s, n->id, why) != NULL) {
         decide_note(d, "%.250s; power off the host, then run: clusterctl node confirm-down %s", why, n->name);
-    } else if (node_is_cut_off(d->s, n->id)) {
+    } else if (node_is_disk_fenced(d->s, n->id)) {
         decide_note(d,
                     "fencing blocked the node's access to the shared disks, but no fence device can power it "
                     "off (D7); VMs that also use other storage cannot restart until the node reboots, or you "
@@ -178,7 +180,7 @@ static void note_unfenced(struct decide *d, const struct node *n)
 }
 
 /* Whether no new fence job may start now, because one is running or fencing is paused or delayed. */
-static bool fence_waits(struct decide *d, const struct node *n)
+static bool fence_must_wait(struct decide *d, const struct node *n)
 {
     if (fence_runs(d->s, n->id)) {
         decide_note(d, "the node is being fenced");
@@ -192,16 +194,17 @@ static bool fence_waits(struct decide *d, const struct node *n)
         decide_note(d, "%s; will retry automatically", n->error);
         return true;
     }
-    return losses_wait(d, n);
+    return losses_delay_fencing(d, n);
 }
 
-static void fence_by(struct decide *d, const struct node *n, const struct fence_device *f, uint32_t executor)
+static void emit_fence_job(struct decide *d, const struct node *n, const struct fence_device *f,
+                           uint32_t executor)
 {
     char names[TEXT_SIZE];
     struct event *e = decide_emit(d, EV_JOB,
                                   "node '%s' is lost, and its VMs cannot start elsewhere until it is fenced; "
                                   "fencing attempt %u uses device %s from node '%s' (S3)",
-                                  n->name, n->fence_tries + 1, fence_names(d->s, n->id, f, names),
+                                  n->name, n->fence_tries + 1, format_level_devices(d->s, n->id, f, names),
                                   decide_node_name(d, executor));
 
     if (e != NULL) {
@@ -216,10 +219,10 @@ static void fence_by(struct decide *d, const struct node *n, const struct fence_
 void decide_fence(struct decide *d, const struct node *n)
 {
     unsigned levels;
-    const struct fence_device *f = fence_pick(d->s, n->id, n->fence_tries, &levels);
+    const struct fence_device *f = fence_pick_level(d->s, n->id, n->fence_tries, &levels);
     uint32_t executor;
 
-    if (n->state != NODE_UNCLEAN || (f != NULL && !n->fence_wanted && may_return(d, n))) {
+    if (n->state != NODE_UNCLEAN || (f != NULL && !n->fence_wanted && has_rejoin_grace(d, n))) {
         return;
     }
     if ((d->w->present & ~d->w->late & NODE_BIT(n->id)) != 0 && !n->outcast && !n->fence_wanted) {
@@ -230,7 +233,7 @@ void decide_fence(struct decide *d, const struct node *n)
         note_unfenced(d, n);
         return;
     }
-    if (fence_waits(d, n)) {
+    if (fence_must_wait(d, n)) {
         return;
     }
     executor = fence_executor(d, f, n->id, n->fence_tries / levels);
@@ -238,7 +241,7 @@ void decide_fence(struct decide *d, const struct node *n)
         decide_note(d, "no other node is ready to run the fence agent yet");
         return;
     }
-    fence_by(d, n, f, executor);
+    emit_fence_job(d, n, f, executor);
 }
 
 static const char fencing_paused[] = "the node is lost, and is not fenced while high availability is paused";
@@ -261,8 +264,8 @@ const char *decide_unheard(const struct decide *d, uint32_t node)
     if (!fence_is_possible(d->s, node)) {
         return "the node is lost, and its fence devices are not known to work for it";
     }
-    if (node_is_cut_off(d->s, node) &&
-        (fences_of_power(d->s, node) == 0 || verified_from(d->s, node, 0) == NULL)) {
+    if (node_is_disk_fenced(d->s, node) &&
+        (count_power_fences(d->s, node) == 0 || first_verified_level_from(d->s, node, 0) == NULL)) {
         return n->ended ? "fencing has blocked the node's access to the shared disks, but the node may still "
                           "be running"
                         : NULL;
@@ -309,7 +312,7 @@ void fence_ask_status(struct decide *d, const struct op *o, const struct fence_d
         return; /* no node is ready yet */
     }
     e = decide_emit(d, EV_JOB,
-                    fence_cuts_disks(d->s, f)
+                    fence_blocks_disks(d->s, f)
                         ? "checking with fence device '%s' whether the node can write to the shared disks"
                         : "checking with fence device '%s' whether the node is powered on",
                     f->name);
@@ -324,12 +327,12 @@ void fence_ask_status(struct decide *d, const struct op *o, const struct fence_d
 
 const struct fence_device *fence_device_after(const struct state *s, uint32_t node, uint32_t count)
 {
-    const struct fence_device *level = level_from(s, node, 0), *f = NULL;
+    const struct fence_device *level = first_level_from(s, node, 0), *f = NULL;
 
     while (level != NULL) {
         f = fence_power_next(s, node, level->level, f != NULL ? f->name : "");
         if (f == NULL) {
-            level = level_from(s, node, (uint64_t)level->level + 1);
+            level = first_level_from(s, node, (uint64_t)level->level + 1);
         } else if (count-- == 0) {
             return f;
         }
@@ -339,7 +342,7 @@ const struct fence_device *fence_device_after(const struct state *s, uint32_t no
 
 /* ---- reservation keys (D7) ---- */
 
-void decide_keys(struct decide *d, const struct node *n)
+void decide_key_registration(struct decide *d, const struct node *n)
 {
     for (unsigned i = 0; i < d->s->fences && decide_ready(d, n->id); i++) {
         const struct fence_device *f = d->s->fence[i];

@@ -119,7 +119,7 @@ static void ask_the_power(struct decide *d, const struct node *n)
     struct event *e;
 
     if (!node_may_come(d->s, n) || ((d->w->present | d->w->ring) & NODE_BIT(n->id)) != 0 ||
-        fences_of_power(d->s, n->id) == 0 || !decide_ready(d, d->w->self)) {
+        count_power_fences(d->s, n->id) == 0 || !decide_ready(d, d->w->self)) {
         return;
     }
     for (unsigned i = 0; i < d->s->ops; i++) {
@@ -195,11 +195,11 @@ void decide_node(struct decide *d, const struct node *n)
     note_barred(d, n);
     decide_lost(d, n);
     decide_given_up(d, n);
-    losses_judge(d, n);
+    losses_decide_unstable(d, n);
     decide_fence(d, n);
     decide_loss_of_node(d, n);
     decide_libvirt(d, n);
-    decide_keys(d, n);
+    decide_key_registration(d, n);
     ask_the_power(d, n);
     decide_emptied(d, n);
     sleep_decide(d, n);

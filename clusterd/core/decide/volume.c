@@ -32,7 +32,8 @@ static bool depends_on_vms(const struct state *s, const struct volume *v)
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
-        if ((vm->claims > 1 || vm_is_on_placeholders(vm) || vm_migration(s, vm) != NULL) && vm_is_on(vm, v)) {
+        if ((vm->claims > 1 || vm_is_on_placeholders(vm) || vm_migration(s, vm) != NULL) &&
+            vm_uses_volume(vm, v)) {
             return true;
         }
     }

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-void exclusive_added(const struct state *s, struct volume *v)
+void exclusive_claim_all_nodes(const struct state *s, struct volume *v)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         v->held |= s->node[id].id != 0 && s->node[id].state != NODE_OFFLINE ? NODE_BIT(id) : 0;
@@ -31,7 +31,8 @@ const struct vm *exclusive_user(const struct state *s, const struct volume *v, u
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
-        if (copy_uses(s, vm, v, node) || (vm_is_on(vm, v) && may_use_disks_on_node(s, vm, node))) {
+        if (copy_has_files_open(s, vm, v, node) ||
+            (vm_uses_volume(vm, v) && may_use_disks_on_node(s, vm, node))) {
             return vm;
         }
     }
@@ -50,7 +51,7 @@ const struct volume *vm_exclusive(const struct state *s, const struct vm *vm)
     return NULL;
 }
 
-static int check_start(struct apply *a, const struct volume *v)
+static int check_volume_start(struct apply *a, const struct volume *v)
 {
     node_set bit = NODE_BIT(a->e->node), others = v->held & ~bit;
 
@@ -71,7 +72,7 @@ int check_exclusive_job(struct apply *a, const struct volume *v)
 
     switch (a->e->num) {
     case JOB_VOLUME_START:
-        return check_start(a, v);
+        return check_volume_start(a, v);
     case JOB_VOLUME_STOP: /* the OCF agents may kill any process that has a file open there */
         return user != NULL
                    ? reject(a, RC_REFUSED, "VM '%s' may still be using volume '%s' on node '%s' (D5)",
@@ -92,7 +93,7 @@ bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uin
     return s->level >= 7 && v != NULL && (v->unsure & NODE_BIT(node)) != 0;
 }
 
-void exclusive_begins(struct volume *v, enum job_kind kind, uint32_t node)
+void exclusive_job_begins(struct volume *v, enum job_kind kind, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
 
@@ -104,7 +105,7 @@ void exclusive_begins(struct volume *v, enum job_kind kind, uint32_t node)
     }
 }
 
-static void is_mounted(struct apply *a, struct volume *v, uint32_t node)
+static void record_mounted(struct apply *a, struct volume *v, uint32_t node)
 {
     node_set bit = NODE_BIT(node), others = v->online & ~bit;
 
@@ -120,7 +121,7 @@ static void is_mounted(struct apply *a, struct volume *v, uint32_t node)
     v->error[0] = '\0';
 }
 
-static void is_unmounted(struct volume *v, uint32_t node)
+static void record_unmounted(struct volume *v, uint32_t node)
 {
     node_set others = ~NODE_BIT(node);
 
@@ -132,7 +133,7 @@ static void is_unmounted(struct volume *v, uint32_t node)
 
 /* Whether to repeat a status check that gave no result. This is pointless if the volume must leave the
  * node. */
-static bool is_checked_again(const struct apply *a, const struct volume *v, const struct job *j)
+static bool should_repeat_check(const struct apply *a, const struct volume *v, const struct job *j)
 {
     return a->s->level >= 7 && j->kind == JOB_VOLUME_LOOK && !v->removing &&
            a->s->node[j->node].mode == MODE_ACTIVE &&
@@ -151,16 +152,16 @@ void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
                     : j->kind == JOB_VOLUME_LOOK && code == VOLUME_ABSENT && (v->unsure & bit) == 0;
 
     if (gone) {
-        is_unmounted(v, j->node);
+        record_unmounted(v, j->node);
     } else if (code == 0) {
-        is_mounted(a, v, j->node);
+        record_mounted(a, v, j->node);
     } else {
-        v->failed |= is_checked_again(a, v, j) ? 0 : bit; /* a failed volume is unmounted next */
+        v->failed |= should_repeat_check(a, v, j) ? 0 : bit; /* a failed volume is unmounted next */
         v->wait |= bit;
         text_format(v->error, sizeof v->error, "%s on node '%s': %s", job_error_name(a->s, j),
                     a->s->node[j->node].name, why);
         if (j->kind == JOB_VOLUME_STOP) {
-            volume_stays_mounted(a, v, j->node);
+            volume_unmount_failed(a, v, j->node);
         } else if (j->kind == JOB_VOLUME_START) {
             exclusive_mount_failed(a, v, j->node);
         }
@@ -169,7 +170,7 @@ void exclusive_result(struct apply *a, struct volume *v, const struct job *j)
 
 int check_mounted(struct apply *a, const struct vm *vm, uint32_t node)
 {
-    for (unsigned i = 0; i < vm->disks && !exclusive_comes_along(a, vm); i++) {
+    for (unsigned i = 0; i < vm->disks && !exclusive_moves_with_vm(a, vm); i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
         if (v != NULL && volume_is_exclusive(v) && (v->online & NODE_BIT(node)) == 0) {

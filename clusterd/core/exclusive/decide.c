@@ -9,14 +9,15 @@
 
 /* ---- choosing a node for all of the volume's VMs ---- */
 
-static bool is_to_run(const struct vm *vm, const struct volume *v)
+static bool should_run_on_volume(const struct vm *vm, const struct volume *v)
 {
-    return vm_is_on(vm, v) && vm->wanted == WANT_RUNNING;
+    return vm_uses_volume(vm, v) && vm->wanted == WANT_RUNNING;
 }
 
 /* Returns how many of the volume's VMs fit on the node together. Counts only VMs that should be running;
  * *all receives their total. */
-static unsigned fitting(const struct decide *d, const struct volume *v, uint32_t node, unsigned *all)
+static unsigned count_fitting_vms(const struct decide *d, const struct volume *v, uint32_t node,
+                                  unsigned *all)
 {
     uint64_t mib = place_free_mib(d, node), huge_mib = d->used.huge_mib[node];
     uint32_t cpus = d->total.cpus[node] > d->used.cpus[node] ? d->total.cpus[node] - d->used.cpus[node] : 0;
@@ -28,7 +29,7 @@ static unsigned fitting(const struct decide *d, const struct volume *v, uint32_t
         bool has_place = (place_occupied(vm) & NODE_BIT(node)) != 0;
         uint64_t idle = node_idle_huge_mib(&d->s->node[node], huge_mib + vm->reserved_huge_mib);
 
-        if (!is_to_run(vm, v)) {
+        if (!should_run_on_volume(vm, v)) {
             continue;
         }
         (*all)++;
@@ -56,7 +57,7 @@ static uint32_t best_node(const struct decide *d, const struct volume *v, node_s
     nodes &= (nodes & ~d->unsteady) != 0 ? ~d->unsteady : ~(node_set)0;
     for (node_set left = nodes; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
-        unsigned n = fitting(d, v, id, all);
+        unsigned n = count_fitting_vms(d, v, id, all);
 
         if (best == 0 || n > *most || (n == *most && place_free_mib(d, id) > place_free_mib(d, best))) {
             best = id;
@@ -78,13 +79,13 @@ static bool can_leave(const struct state *s, const struct vm *vm, const struct o
     }
     return vm->tries < DRAIN_TRIES &&
            ((strcmp(drain->blocked, "shutdown") == 0 &&
-             (!rolling_owns(s, drain) || rolling_may_stop(s, vm))) ||
+             (!rolling_owns_drain(s, drain) || rolling_may_stop(s, vm))) ||
             (vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && vm_moves_saved(s, vm)));
 }
 
 /* Returns the draining node that the volume can leave with all its VMs, or 0. If a VM cannot leave, *stays
  * is set to that VM; `stays` may be NULL. */
-static uint32_t leaves_from(const struct decide *d, const struct volume *v, const struct vm **stays)
+static uint32_t drain_source_node(const struct decide *d, const struct volume *v, const struct vm **stays)
 {
     uint32_t from = v->online != 0 ? (uint32_t)__builtin_ctzll(v->online) + 1 : 0;
     const struct op *drain = from != 0 ? decide_node_op(d, from, OP_DRAIN) : NULL;
@@ -95,7 +96,7 @@ static uint32_t leaves_from(const struct decide *d, const struct volume *v, cons
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        if (vm_is_on(vm, v) && !can_leave(d->s, vm, drain)) {
+        if (vm_uses_volume(vm, v) && !can_leave(d->s, vm, drain)) {
             if (stays != NULL) {
                 *stays = vm;
             }
@@ -107,14 +108,14 @@ static uint32_t leaves_from(const struct decide *d, const struct volume *v, cons
 
 /* Returns the node that can take all of the volume's VMs, or 0. Once a node is reserved for one of the
  * VMs, the others go there too. */
-static uint32_t goes_to(const struct decide *d, const struct volume *v, uint32_t from)
+static uint32_t drain_target_node(const struct decide *d, const struct volume *v, uint32_t from)
 {
     unsigned most, all;
     uint32_t to;
 
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
-        node_set place = vm_is_on(vm, v) ? place_occupied(vm) & d->open & ~NODE_BIT(from) : 0;
+        node_set place = vm_uses_volume(vm, v) ? place_occupied(vm) & d->open & ~NODE_BIT(from) : 0;
 
         if (place != 0) {
             return (uint32_t)__builtin_ctzll(place) + 1;
@@ -126,7 +127,7 @@ static uint32_t goes_to(const struct decide *d, const struct volume *v, uint32_t
 
 /* Returns a volume of v's group that has not yet reached the group's destination, or NULL. *to receives
  * the destination, or 0. */
-static const struct volume *in_transit(const struct decide *d, const struct volume *v, uint32_t *to)
+static const struct volume *volume_in_transit(const struct decide *d, const struct volume *v, uint32_t *to)
 {
     struct volume_group g;
 
@@ -135,27 +136,28 @@ static const struct volume *in_transit(const struct decide *d, const struct volu
     return volume_group_missing(&g, *to);
 }
 
-node_set exclusive_offers(const struct decide *d, const struct vm *vm, const struct volume *v)
+node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, const struct volume *v)
 {
-    uint32_t from = vm->claims == 1 && v->online == NODE_BIT(vm->claim[0].node) ? leaves_from(d, v, NULL) : 0;
-    uint32_t to = from != 0 ? goes_to(d, v, from) : 0;
+    uint32_t from =
+        vm->claims == 1 && v->online == NODE_BIT(vm->claim[0].node) ? drain_source_node(d, v, NULL) : 0;
+    uint32_t to = from != 0 ? drain_target_node(d, v, from) : 0;
     const struct op *o = vm_migration(d->s, vm);
 
     if (from != 0 && (o == NULL || o->parent == d->s->node[from].op)) {
         return to != 0 ? v->online | NODE_BIT(to) : v->online;
     }
     if (vm->claims == 0 && vm->wanted == WANT_RUNNING) { /* a start on the old node would block the move */
-        return in_transit(d, v, &to) != NULL ? 0 : v->online;
+        return volume_in_transit(d, v, &to) != NULL ? 0 : v->online;
     }
     return v->online | exclusive_targets(d, vm, v);
 }
 
-void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node, bool *soon,
-                   char why[TEXT_SIZE])
+void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint32_t node, bool *soon,
+                            char why[TEXT_SIZE])
 {
     node_set held = v->held & ~v->online;
     uint32_t to;
-    const struct volume *moving = in_transit(d, v, &to);
+    const struct volume *moving = volume_in_transit(d, v, &to);
     uint32_t holder = node_set_first(moving != NULL ? moving->held : v->held);
     /* Do not wait for a node that may never report (L2). */
     bool answers = holder == 0 || decide_unheard(d, holder) == NULL;
@@ -168,7 +170,7 @@ void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node
         return;
     }
     if (v->online != 0) {
-        *soon |= leaves_from(d, v, &stays) != 0;
+        *soon |= drain_source_node(d, v, &stays) != 0;
         text_format(why, TEXT_SIZE, "exclusive volume '%s' is mounted on node '%s'%s%s%s (D5)", v->name,
                     decide_node_name(d, (uint32_t)__builtin_ctzll(v->online) + 1),
                     stays != NULL ? ", and VM '" : "", stays != NULL ? stays->name : "",
@@ -188,7 +190,8 @@ void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node
 
 /* ---- scheduling mounts and unmounts ---- */
 
-static void emit(struct decide *d, const struct volume *v, enum job_kind kind, uint32_t node, const char *why)
+static void emit_volume_job(struct decide *d, const struct volume *v, enum job_kind kind, uint32_t node,
+                            const char *why)
 {
     struct event *e = decide_emit(d, EV_JOB, "%s", why);
 
@@ -201,7 +204,7 @@ static void emit(struct decide *d, const struct volume *v, enum job_kind kind, u
 
 /* Whether the node can report if the volume is mounted. This includes a joining node, which may stay in
  * that state for a long time if its libvirt does not respond. */
-static bool can_tell(const struct decide *d, uint32_t node)
+static bool can_report_mounts(const struct decide *d, uint32_t node)
 {
     const struct node *n = &d->s->node[node];
 
@@ -211,7 +214,7 @@ static bool can_tell(const struct decide *d, uint32_t node)
 
 /* Handles a node that may have the volume mounted, but does not have it online. Repeats an unconfirmed
  * unmount, and unmounts a failed volume immediately. Otherwise checks whether the volume is mounted. */
-static void clear_up(struct decide *d, const struct volume *v, uint32_t node)
+static void resolve_uncertain_mount(struct decide *d, const struct volume *v, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
     bool unsure = (v->unsure & bit) != 0, ready = decide_ready(d, node);
@@ -225,15 +228,17 @@ static void clear_up(struct decide *d, const struct volume *v, uint32_t node)
         return;
     }
     if (stop) {
-        emit(d, v, JOB_VOLUME_STOP, node,
-             "the volume must be confirmed as unmounted on this node before another node can mount it (D5)");
+        emit_volume_job(
+            d, v, JOB_VOLUME_STOP, node,
+            "the volume must be confirmed as unmounted on this node before another node can mount it (D5)");
     } else {
-        emit(d, v, JOB_VOLUME_LOOK, node, "it is unknown whether the volume is mounted on the node (D5)");
+        emit_volume_job(d, v, JOB_VOLUME_LOOK, node,
+                        "it is unknown whether the volume is mounted on the node (D5)");
     }
 }
 
 /* Collects the nodes where a volume of the group failed to mount, and those that may have one mounted. */
-static void survey(const struct volume_group *g, node_set *failed, node_set *held)
+static void collect_group_nodes(const struct volume_group *g, node_set *failed, node_set *held)
 {
     *failed = *held = 0;
     for (unsigned i = 0; i < g->volumes; i++) {
@@ -261,7 +266,7 @@ static const char *why_leave(const struct decide *d, const struct volume *v, uin
                    ? "the volume's VMs have left the node, so the volume follows them (D5)"
                    : NULL;
     }
-    survey(&g, &failed, &held);
+    collect_group_nodes(&g, &failed, &held);
     return (failed & NODE_BIT(node)) != 0 && (d->open & ~failed) != 0
                ? "a VM also needs another exclusive volume, which this node cannot mount"
                : NULL;
@@ -288,18 +293,18 @@ static const char *why_unmount(const struct decide *d, const struct volume *v, u
 }
 
 /* Narrows `nodes`, where possible, to those that keep the volume together with the rest of its group. */
-static node_set beside_group(const struct decide *d, const struct volume *v, node_set nodes)
+static node_set prefer_group_nodes(const struct decide *d, const struct volume *v, node_set nodes)
 {
     struct volume_group g;
     node_set failed, held;
 
     volume_group_of(d->s, v, &g);
-    survey(&g, &failed, &held);
+    collect_group_nodes(&g, &failed, &held);
     nodes &= (nodes & ~failed) != 0 ? ~failed : nodes;
     return (nodes & held) != 0 ? nodes & held : nodes;
 }
 
-static void mount(struct decide *d, const struct volume *v)
+static void decide_mount(struct decide *d, const struct volume *v)
 {
     node_set nodes = d->open & ~v->wait;
     unsigned most, all;
@@ -308,21 +313,21 @@ static void mount(struct decide *d, const struct volume *v)
 
     if (to != 0) {
         if (decide_ready(d, to) && (v->wait & NODE_BIT(to)) == 0 && !node_awaits_keys(d->s, to)) {
-            emit(d, v, JOB_VOLUME_START, to,
-                 "no other node has the volume mounted, and its VMs need it on this node (D5)");
+            emit_volume_job(d, v, JOB_VOLUME_START, to,
+                            "no other node has the volume mounted, and its VMs need it on this node (D5)");
         }
         return;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         nodes &= (nodes & NODE_BIT(id)) != 0 && node_awaits_keys(d->s, id) ? ~NODE_BIT(id) : ~(node_set)0;
     }
-    to = best_node(d, v, beside_group(d, v, nodes), &most, &all);
+    to = best_node(d, v, prefer_group_nodes(d, v, nodes), &most, &all);
     if (to != 0) {
         text_format(why, sizeof why,
                     "the volume is not mounted on any node; node '%s' was chosen because it can run %u of "
                     "the volume's %u VMs (D5)",
                     decide_node_name(d, to), most, all);
-        emit(d, v, JOB_VOLUME_START, to, why);
+        emit_volume_job(d, v, JOB_VOLUME_START, to, why);
     }
 }
 
@@ -331,17 +336,17 @@ void decide_exclusive(struct decide *d, const struct volume *v)
     for (node_set left = v->held & ~v->busy; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
 
-        if (!can_tell(d, id)) {
+        if (!can_report_mounts(d, id)) {
             continue;
         }
         if ((v->online & NODE_BIT(id)) == 0) {
-            clear_up(d, v, id);
+            resolve_uncertain_mount(d, v, id);
         } else if (decide_ready(d, id) && why_unmount(d, v, id) != NULL) {
-            emit(d, v, JOB_VOLUME_STOP, id, why_unmount(d, v, id));
+            emit_volume_job(d, v, JOB_VOLUME_STOP, id, why_unmount(d, v, id));
         }
     }
     if (v->held == 0 && v->busy == 0 && !v->removing) {
-        mount(d, v);
+        decide_mount(d, v);
     }
     decide_followers(d, v);
 }

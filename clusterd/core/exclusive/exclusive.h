@@ -16,7 +16,7 @@
 
 /* Gives every node that is not offline a claim on a new volume, because any of them may already have it
  * mounted (C1, D5). */
-void exclusive_added(const struct state *s, struct volume *v);
+void exclusive_claim_all_nodes(const struct state *s, struct volume *v);
 /* Returns a VM that may be using the volume on that node, directly or through an agent's job, or NULL. */
 const struct vm *exclusive_user(const struct state *s, const struct volume *v, uint32_t node);
 /* Returns the first exclusive volume that holds a file of the VM, or NULL. */
@@ -27,7 +27,7 @@ int check_exclusive_job(struct apply *a, const struct volume *v);
  * repeat it without an inventory of this term (for example, while its libvirt does not answer). */
 bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uint32_t node);
 /* Updates the volume's claims when one of its jobs begins. */
-void exclusive_begins(struct volume *v, enum job_kind kind, uint32_t node);
+void exclusive_job_begins(struct volume *v, enum job_kind kind, uint32_t node);
 /* Applies the result, or the timeout, of a volume job. */
 void exclusive_result(struct apply *a, struct volume *v, const struct job *j);
 /* Rejects running the VM on a node that has not mounted all of the VM's exclusive volumes. */
@@ -44,9 +44,9 @@ void exclusive_node_down(struct state *s, uint32_t node);
 void decide_exclusive(struct decide *d, const struct volume *v);
 /* Returns the nodes where the VM can use the volume: the node that has mounted it, and those that the
  * volume can move to together with its VMs. */
-node_set exclusive_offers(const struct decide *d, const struct vm *vm, const struct volume *v);
+node_set exclusive_usable_nodes(const struct decide *d, const struct vm *vm, const struct volume *v);
 /* Writes why a VM cannot use the volume on that node. Sets *soon if the obstacle may be temporary. */
-void exclusive_say(const struct decide *d, const struct volume *v, uint32_t node, bool *soon,
-                   char why[TEXT_SIZE]);
+void exclusive_why_unusable(const struct decide *d, const struct volume *v, uint32_t node, bool *soon,
+                            char why[TEXT_SIZE]);
 
 #endif

@@ -30,7 +30,7 @@ void volume_group_of(const struct state *s, const struct volume *v, struct volum
     for (unsigned at = 0; at < g->volumes; at++) {
         for (unsigned i = 0; i < s->vms; i++) {
             const struct vm *vm = s->vm[i];
-            unsigned disks = vm->disks > 1 && vm_is_on(vm, g->volume[at]) ? vm->disks : 0;
+            unsigned disks = vm->disks > 1 && vm_uses_volume(vm, g->volume[at]) ? vm->disks : 0;
 
             for (unsigned k = 0; k < disks; k++) {
                 add_volume(g, vm_volume(s, vm->disk[k]));
@@ -42,7 +42,7 @@ void volume_group_of(const struct state *s, const struct volume *v, struct volum
 bool volume_group_has(const struct volume_group *g, const struct vm *vm)
 {
     for (unsigned i = 0; i < g->volumes; i++) {
-        if (vm_is_on(vm, g->volume[i])) {
+        if (vm_uses_volume(vm, g->volume[i])) {
             return true;
         }
     }
@@ -106,15 +106,15 @@ const struct op *vm_migration(const struct state *s, const struct vm *vm)
 static bool has_files_left_on(const struct state *s, const struct volume_group *g, const struct vm *vm,
                               uint32_t node)
 {
-    for (unsigned i = 0; i < g->volumes && vm->copy != NULL && copy_has_later(vm->copy); i++) {
-        if (copy_uses(s, vm, g->volume[i], node)) {
+    for (unsigned i = 0; i < g->volumes && vm->copy != NULL && copy_has_postponed(vm->copy); i++) {
+        if (copy_has_files_open(s, vm, g->volume[i], node)) {
             return !volume_group_has(g, vm);
         }
     }
     return false;
 }
 
-const struct vm *volume_group_stayer(const struct state *s, const struct volume_group *g, uint32_t node)
+const struct vm *volume_group_staying_vm(const struct state *s, const struct volume_group *g, uint32_t node)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
@@ -146,7 +146,7 @@ bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32
             return false;
         }
     }
-    return volume_group_stayer(s, &g, source) != NULL;
+    return volume_group_staying_vm(s, &g, source) != NULL;
 }
 
 /* ---- what rules out live migration ---- */
@@ -166,7 +166,8 @@ static bool has_exclusive_firmware(const struct state *s, const struct vm *vm)
 }
 
 /* Returns why the VM cannot migrate live, as the end of the sentence "VM 'NAME' …", or NULL. */
-static const char *obstacle(const struct state *s, const struct vm *vm, enum migration_mode mode)
+static const char *live_migration_obstacle(const struct state *s, const struct vm *vm,
+                                           enum migration_mode mode)
 {
     if (has_exclusive_firmware(s, vm)) {
         return "stores UEFI variables or TPM state on the volume, which both nodes would have to open";
@@ -174,7 +175,7 @@ static const char *obstacle(const struct state *s, const struct vm *vm, enum mig
     if (vm->claim[0].obs == OBS_PAUSED) {
         return "is paused";
     }
-    if (member_rule(vm) != NULL) {
+    if (vm_guests_rule(vm) != NULL) {
         return "is in a guest cluster, and would stay paused until the volume has followed";
     }
     if (vm_stuck_live(vm) != NULL) {
@@ -184,13 +185,13 @@ static const char *obstacle(const struct state *s, const struct vm *vm, enum mig
     if (vm_lost_volume(s, vm, vm->claim[0].node) != NULL) {
         return "has lost access to another volume";
     }
-    if (vm->copy != NULL && copy_has_later(vm->copy)) {
+    if (vm->copy != NULL && copy_has_postponed(vm->copy)) {
         return "has firmware state that is still to be moved to another volume";
     }
     return vm->set.migration == MIG_QUICK && mode != MIG_LIVE ? "has the setting migration=quick" : NULL;
 }
 
-bool exclusive_bars_live(const struct state *s, const struct vm *vm, enum migration_mode mode, char *why)
+bool exclusive_prevents_live(const struct state *s, const struct vm *vm, enum migration_mode mode, char *why)
 {
     struct volume_group g;
 
@@ -198,7 +199,7 @@ bool exclusive_bars_live(const struct state *s, const struct vm *vm, enum migrat
     for (unsigned i = 0; i < s->vms && g.volumes > 0; i++) {
         const struct vm *one = s->vm[i];
         const char *reason = one->claims != 0 && !vm_is_on_placeholders(one) && volume_group_has(&g, one)
-                                 ? obstacle(s, one, mode)
+                                 ? live_migration_obstacle(s, one, mode)
                                  : NULL;
 
         if (reason != NULL && why != NULL) {

@@ -38,12 +38,12 @@ unsigned exclusive_companions(const struct state *s, struct vm *vm, struct vm *o
 /* Returns the VM's unfinished migration, or NULL. */
 const struct op *vm_migration(const struct state *s, const struct vm *vm);
 /* Returns a VM of the group that exists on the node and is not migrating away, or NULL. */
-const struct vm *volume_group_stayer(const struct state *s, const struct volume_group *g, uint32_t node);
+const struct vm *volume_group_staying_vm(const struct state *s, const struct volume_group *g, uint32_t node);
 /* Whether the VM's only copy arrived by live migration and has not yet run on its real images (D13). */
 bool vm_is_on_placeholders(const struct vm *vm);
 /* Returns true, with the reason in `why`, if the VM's exclusive volume cannot move by live migration.
  * `why` may be NULL. */
-bool exclusive_bars_live(const struct state *s, const struct vm *vm, enum migration_mode mode, char *why);
+bool exclusive_prevents_live(const struct state *s, const struct vm *vm, enum migration_mode mode, char *why);
 /* Whether to abort the VM's live migration, because another VM stays behind and no VM has arrived yet. */
 bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32_t source);
 
@@ -52,7 +52,7 @@ bool exclusive_move_is_futile(const struct state *s, const struct vm *vm, uint32
 /* Rejects `vm migrate` for a running VM whose exclusive volume cannot move as requested. */
 int exclusive_check_command(struct apply *a, const struct vm *vm, enum migration_mode mode);
 /* Whether the event is a command or job that moves the VM's exclusive volumes along with the VM. */
-bool exclusive_comes_along(const struct apply *a, const struct vm *vm);
+bool exclusive_moves_with_vm(const struct apply *a, const struct vm *vm);
 /* Rejects a job that would run a VM on placeholders, or leave it stuck on them (D13). */
 int placeholders_check_job(struct apply *a, const struct vm *vm, enum job_kind kind);
 void placeholders_job_begins(const struct apply *a, struct vm *vm, enum job_kind kind);

@@ -15,14 +15,14 @@ int exclusive_check_command(struct apply *a, const struct vm *vm, enum migration
         return 0;
     }
     if (a->s->level < EXCLUSIVE_MOVE_LEVEL) {
-        return refuse_alone(a, vm, v);
+        return refuse_exclusive_elsewhere(a, vm, v);
     }
     if (vm_is_on_placeholders(vm)) {
         (void)reject(a, RC_REFUSED, "VM '%s' has not resumed since its last migration (D13)", vm->name);
         advise(a, "see what the VM is waiting for: clusterctl explain vm %s", vm->name);
         return RC_REFUSED;
     }
-    if (mode == MIG_LIVE && exclusive_bars_live(a->s, vm, mode, why)) {
+    if (mode == MIG_LIVE && exclusive_prevents_live(a->s, vm, mode, why)) {
         (void)reject(a, RC_REFUSED, "exclusive volume '%s' cannot move by live migration, because %s",
                      v->name, why);
         advise(a, "repeat the command without --live to use quick migration (save and restore)");
@@ -31,7 +31,7 @@ int exclusive_check_command(struct apply *a, const struct vm *vm, enum migration
     return 0;
 }
 
-bool exclusive_comes_along(const struct apply *a, const struct vm *vm)
+bool exclusive_moves_with_vm(const struct apply *a, const struct vm *vm)
 {
     const struct event *e = a->e;
 
@@ -85,7 +85,7 @@ static int check_departure(struct apply *a, const struct vm *vm)
             }
         }
     }
-    return exclusive_bars_live(a->s, vm, MIG_LIVE, why)
+    return exclusive_prevents_live(a->s, vm, MIG_LIVE, why)
                ? reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated, because %s (D13)", vm->name, why)
                : 0;
 }
@@ -95,7 +95,7 @@ int placeholders_check_job(struct apply *a, const struct vm *vm, enum job_kind k
     const struct claim *c = vm_claim(vm, a->e->node);
 
     if (c == NULL || c->placeholders == PLACEHOLDERS_NONE) {
-        return exclusive_comes_along(a, vm) ? check_departure(a, vm) : 0;
+        return exclusive_moves_with_vm(a, vm) ? check_departure(a, vm) : 0;
     }
     if (kind == JOB_RESUME) {
         return check_mounted(a, vm, c->node) != 0 ? a->out->rc : check_volumes_verified(a, vm, c->node);
@@ -111,7 +111,7 @@ void placeholders_job_begins(const struct apply *a, struct vm *vm, enum job_kind
 {
     struct claim *c = vm_claim(vm, a->e->node);
 
-    if (exclusive_comes_along(a, vm)) {
+    if (exclusive_moves_with_vm(a, vm)) {
         vm_claim(vm, a->e->to)->placeholders = PLACEHOLDERS_OPEN;
     } else if (kind == JOB_RESUME && c->placeholders == PLACEHOLDERS_OPEN) {
         c->placeholders = PLACEHOLDERS_REPLACING; /* the VM may use the volume from now on (D5) */
@@ -139,7 +139,7 @@ void exclusive_mount_failed(struct apply *a, const struct volume *v, uint32_t no
         if (o != NULL && o->kind == OP_QUICK && vm->claims == 0 && o->to == node) {
             o->tried |= NODE_BIT(node);
             text_copy(o->error, sizeof o->error, v->error);
-            together_give_up(a->s, o);
+            together_abort(a->s, o);
         } else if (o != NULL && o->kind == OP_QUICK && vm->claims == 0 && o->from == node) {
             o->phase |= QUICK_NO_RETURN;
         }

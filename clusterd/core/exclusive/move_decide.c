@@ -40,14 +40,15 @@ static unsigned mount_tries(const struct state *s, const struct volume_group *g)
 static bool is_left_behind(const struct volume_group *g, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < g->volumes; i++) {
-        if ((vm_claim_set(vm) & g->volume[i]->held & ~NODE_BIT(node)) != 0 && vm_is_on(vm, g->volume[i])) {
+        if ((vm_claim_set(vm) & g->volume[i]->held & ~NODE_BIT(node)) != 0 &&
+            vm_uses_volume(vm, g->volume[i])) {
             return true;
         }
     }
     return false;
 }
 
-static unsigned failed_saves(const struct state *s, const struct vm *vm, uint64_t since)
+static unsigned count_failed_saves(const struct state *s, const struct vm *vm, uint64_t since)
 {
     unsigned n = 0;
 
@@ -63,12 +64,12 @@ static bool can_follow(const struct state *s, const struct vm *vm, uint64_t sinc
 {
     return vm->op != 0 || vm->wanted != WANT_RUNNING ||
            (vm->fixed[0] == '\0' && vm->set.migration != MIG_NONE && vm_moves_saved(s, vm) &&
-            failed_saves(s, vm, since) < DRAIN_TRIES && !half_stays(vm));
+            count_failed_saves(s, vm, since) < DRAIN_TRIES && !vm_stays_unresolved(vm));
 }
 
 /* Returns true, with the reason in `why`, if the group can no longer be mounted on the claim's node. */
-static bool waits_in_vain(const struct decide *d, const struct volume_group *g, const struct claim *c,
-                          char why[TEXT_SIZE])
+static bool group_cannot_arrive(const struct decide *d, const struct volume_group *g, const struct claim *c,
+                                char why[TEXT_SIZE])
 {
     const char *node = decide_node_name(d, c->node);
 
@@ -108,7 +109,7 @@ uint32_t exclusive_awaited_on(const struct decide *d, const struct volume_group 
 
         if (vm_is_on_placeholders(vm) && volume_group_has(g, vm) &&
             d->s->node[c->node].state != NODE_UNCLEAN && decide_unheard(d, c->node) == NULL &&
-            !waits_in_vain(d, g, c, why)) {
+            !group_cannot_arrive(d, g, c, why)) {
             return c->node;
         }
     }
@@ -117,8 +118,8 @@ uint32_t exclusive_awaited_on(const struct decide *d, const struct volume_group 
 
 /* Writes what the VM waits for. Sets *stalled if the wait may never finish, so that the operation fails
  * (L2). */
-static void say_wait(const struct decide *d, const struct volume *v, const struct claim *c, bool *stalled,
-                     char why[TEXT_SIZE])
+static void describe_volume_wait(const struct decide *d, const struct volume *v, const struct claim *c,
+                                 bool *stalled, char why[TEXT_SIZE])
 {
     uint32_t node = c->node, holder = node_set_first(v->held & ~NODE_BIT(node));
     const struct vm *user = holder != 0 ? exclusive_user(d->s, v, holder) : NULL;
@@ -189,7 +190,7 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
         return PLACEHOLDERS_HANDLED;
     }
     volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
-    if (waits_in_vain(d, &g, c, reason)) {
+    if (group_cannot_arrive(d, &g, c, reason)) {
         text_format(why, TEXT_SIZE, "the VM cannot resume and is restarted from its disks, because %.310s",
                     reason);
         if (o == NULL) {
@@ -202,7 +203,7 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
     if (missing != NULL && !volume_is_exclusive(missing)) {
         stalled = !volume_is_missing_briefly(missing, c->node, why);
     } else if (missing != NULL) {
-        say_wait(d, missing, c, &stalled, why);
+        describe_volume_wait(d, missing, c, &stalled, why);
     } else if (o != NULL) {
         return PLACEHOLDERS_PROCEED;
     } else {
@@ -223,8 +224,8 @@ enum placeholder_step decide_placeholders(struct decide *d, const struct vm *vm,
 /* ---- VMs that are left behind ---- */
 
 /* Returns `node` if the VM must and can follow its volume there now, otherwise 0. */
-static uint32_t follows_to(const struct decide *d, const struct volume_group *g, uint32_t node,
-                           const struct vm *vm)
+static uint32_t follow_target(const struct decide *d, const struct volume_group *g, uint32_t node,
+                              const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
 
@@ -245,7 +246,7 @@ bool exclusive_must_follow(const struct decide *d, const struct vm *vm)
     struct volume_group g;
 
     volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
-    return g.volumes > 0 && follows_to(d, &g, exclusive_awaited_on(d, &g), vm) != 0;
+    return g.volumes > 0 && follow_target(d, &g, exclusive_awaited_on(d, &g), vm) != 0;
 }
 
 void decide_followers(struct decide *d, const struct volume *v)
@@ -260,7 +261,7 @@ void decide_followers(struct decide *d, const struct volume *v)
         const struct volume *first = vm_exclusive(d->s, vm);
 
         if ((first == NULL || first == v) && (!vm->wait || vm->tries <= 1) &&
-            follows_to(d, &g, node, vm) != 0) {
+            follow_target(d, &g, node, vm) != 0) {
             (void)decide_emit_begin(d, vm, OP_QUICK, 0, vm->claim[0].node, node,
                                     "another VM is paused on the target node until this VM has left their "
                                     "exclusive volume (D13)");
@@ -281,7 +282,7 @@ static bool can_receive(const struct decide *d, uint32_t node)
 
 /* Returns the node where the VM's migration needs the volume, or 0. A saved VM returns to its source if
  * the target has failed. */
-static uint32_t needed_on(const struct decide *d, const struct vm *vm)
+static uint32_t volume_needed_on(const struct decide *d, const struct vm *vm)
 {
     const struct op *o = vm_migration(d->s, vm);
 
@@ -314,13 +315,14 @@ uint32_t exclusive_destination(const struct decide *d, const struct volume *v)
     for (unsigned i = 0; i < d->s->vms && node == 0; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        node = vm->op != 0 && !vm_is_on_placeholders(vm) && volume_group_has(&g, vm) ? needed_on(d, vm) : 0;
+        node = vm->op != 0 && !vm_is_on_placeholders(vm) && volume_group_has(&g, vm) ? volume_needed_on(d, vm)
+                                                                                     : 0;
     }
     for (unsigned i = 0; i < g.volumes && node != 0; i++) {
         held |= g.volume[i]->held & ~NODE_BIT(node);
     }
     for (; held != 0; held &= held - 1) {
-        if (volume_group_stayer(d->s, &g, node_set_first(held)) != NULL) {
+        if (volume_group_staying_vm(d->s, &g, node_set_first(held)) != NULL) {
             return 0;
         }
     }

@@ -13,7 +13,7 @@
 
 #include "common/units.h"
 
-static void say_nodes(const struct state *s, const char *what, node_set set, char *out, size_t size)
+static void append_node_names(const struct state *s, const char *what, node_set set, char *out, size_t size)
 {
     const char *between = what;
 
@@ -38,8 +38,8 @@ void core_describe_rule(const struct state *s, const struct rule *r, char *out, 
             (void)snprintf(out + len, size - len, " %s", r->vm[i]->name);
         }
     }
-    say_nodes(s, ", possible owners: ", r->possible, out, size);
-    say_nodes(s, ", preferred owners: ", r->preferred, out, size);
+    append_node_names(s, ", possible owners: ", r->possible, out, size);
+    append_node_names(s, ", preferred owners: ", r->preferred, out, size);
     if (r->kind == RULE_GUESTS) {
         text_format(out + strlen(out), size - strlen(out), ", heartbeat: %s",
                     duration_text(r->heartbeat_ms).text);
@@ -162,11 +162,11 @@ static void describe_command(const struct state *s, const struct event *e, char 
 }
 
 /* Whether the job's fence device blocks disk access instead of cutting the power (D7). */
-static bool is_of_disks(const struct state *s, const struct job *j)
+static bool is_disk_fence_job(const struct state *s, const struct job *j)
 {
     const struct fence_device *f = state_fence(s, j->subject);
 
-    return f != NULL && fence_cuts_disks(s, f);
+    return f != NULL && fence_blocks_disks(s, f);
 }
 
 /* Describes a job's result. If the job is no longer in the state, only its number is shown. */
@@ -184,11 +184,12 @@ static void describe_result(const struct state *s, const struct event *e, char *
         text_format(what, sizeof what, "%s '%s'", job_phrase(j->kind), j->subject);
         if (power) {
             text_format(end, sizeof end,
-                        is_of_disks(s, j) ? "done: the node being checked can%s write to the shared disks"
-                                          : "done, the power is %s",
-                        is_of_disks(s, j) ? (e->num == 0 ? "" : "not")
-                        : e->num == 0     ? "on"
-                                          : "off");
+                        is_disk_fence_job(s, j)
+                            ? "done: the node being checked can%s write to the shared disks"
+                            : "done, the power is %s",
+                        is_disk_fence_job(s, j) ? (e->num == 0 ? "" : "not")
+                        : e->num == 0           ? "on"
+                                                : "off");
         } else if (absent) {
             text_copy(end, sizeof end, "done, not mounted");
         } else if (e->num != 0) {
@@ -220,14 +221,14 @@ static void describe_result(const struct state *s, const struct event *e, char *
 
 /* Whether the VM has no claim. A new definition then comes from an offline disk copy, not from a live
  * change. */
-static bool is_off(const struct state *s, const char *name)
+static bool vm_has_no_claim(const struct state *s, const char *name)
 {
     const struct vm *vm = state_vm(s, name);
 
     return vm != NULL && vm->claims == 0;
 }
 
-static void describe_forced(const struct state *s, const struct event *e, char *out, size_t size)
+static void describe_forced_quorum(const struct state *s, const struct event *e, char *out, size_t size)
 {
     size_t at;
 
@@ -320,7 +321,7 @@ static void describe_disks(const struct state *s, const struct event *e, char *o
         text_format(
             out, size, "VM '%s' on node '%s' was checked for differences from its stored definition%s%s",
             e->subject, node_name(s, e->node), restart ? "; restart required: " : "", restart ? restart : "");
-    } else if (event_get(e, "memory_mib") != NULL && !is_off(s, e->subject)) {
+    } else if (event_get(e, "memory_mib") != NULL && !vm_has_no_claim(s, e->subject)) {
         text_format(out, size,
                     "VM '%s' was modified while running on node '%s'; its definition was updated to match",
                     e->subject, node_name(s, e->node));
@@ -515,7 +516,7 @@ static bool describe_cluster(const struct state *s, const struct event *e, char 
     } else if (e->kind == EV_LEVEL) {
         text_format(out, size, "the cluster's feature level was raised to %llu", (unsigned long long)e->num);
     } else if (e->kind == EV_QUORUM_FORCED) {
-        describe_forced(s, e, out, size);
+        describe_forced_quorum(s, e, out, size);
     } else if (e->kind == EV_ROLLING_STEP) {
         text_format(out, size, "update of node '%s': %s", node_name(s, e->node),
                     e->num != ROLLING_CHECK && e->num < ROLLING_STEPS ? rolling_table[e->num].activity

@@ -82,9 +82,9 @@ static void explain_migration(const struct explanation *e, const struct state *s
         explain_line(e, "certificates: %s", n->certificate);
     }
     if (s->opt.migrations_per_node == MOVES_AUTO) {
-        explain_line(e, "simultaneous migrations: %u (migrations_per_node=auto, %s)", moves_at_once(s, n->id),
-                     n->pace.line_kib_s != 0 ? "based on the measured bandwidth"
-                                             : "bandwidth not measured yet");
+        explain_line(
+            e, "simultaneous migrations: %u (migrations_per_node=auto, %s)", migration_limit(s, n->id),
+            n->pace.line_kib_s != 0 ? "based on the measured bandwidth" : "bandwidth not measured yet");
     }
     if (n->home_later) {
         explain_line(e, "VMs that were moved off this node by a drain will fail back during quiet_hours");
@@ -93,7 +93,7 @@ static void explain_migration(const struct explanation *e, const struct state *s
         explain_line(e,
                      "unstable: the node was lost %u times within %s and gets VMs only as a last resort; to "
                      "clear this: clusterctl node resume %s",
-                     losses_of(s, n), duration_text(s->opt.unsteady_window_ms).text, n->name);
+                     losses_in_window(s, n), duration_text(s->opt.unsteady_window_ms).text, n->name);
     }
 }
 

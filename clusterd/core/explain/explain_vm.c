@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define JUST_MS 600000 /* a failure older than this is not held against a node */
+#define RECENT_FAILURE_MS 600000 /* a failure older than this is not held against a node */
 
 static void explain_claims(const struct explanation *e, const struct decide *d, const struct vm *vm)
 {
@@ -49,7 +49,7 @@ static void explain_op(const struct explanation *e, const struct decide *d, cons
 }
 
 /* Describes changes to the VM that take effect only after a restart. */
-static void explain_notes(const struct explanation *e, const struct vm *vm)
+static void explain_pending_changes(const struct explanation *e, const struct vm *vm)
 {
     if (vm->next != NULL) {
         explain_line(e, "pending changes, which take effect at the next cold start: %s", vm->next->left);
@@ -81,25 +81,26 @@ static void explain_guest(const struct explanation *e, const struct decide *d, c
     char name[TEXT_SIZE];
 
     if (vm->claims == 1 && (d->open & NODE_BIT(vm->claim[0].node)) != 0 &&
-        (member_emptiest(vm, d->open) & NODE_BIT(vm->claim[0].node)) == 0) {
+        (member_least_crowded_nodes(vm, d->open) & NODE_BIT(vm->claim[0].node)) == 0) {
         explain_line(e, "the VM shares its node with another member of its guest cluster");
     }
-    if (vm->claims != 0 && member_obstacle(d->s, vm) != NULL) {
-        explain_line(e, "cannot be live-migrated: %s", member_obstacle(d->s, vm));
+    if (vm->claims != 0 && member_live_obstacle(d->s, vm) != NULL) {
+        explain_line(e, "cannot be live-migrated: %s", member_live_obstacle(d->s, vm));
     }
     if (vm->set.check[0] != '\0') {
         explain_line(e, "application check '%s': %s%s%s", vm->set.check,
                      vm->check.state != CHECK_UNKNOWN ? app_check_key(vm) : "no result",
                      vm->check.answer[0] != '\0' ? ": " : "", vm->check.answer);
     }
-    if (vm->check.state == CHECK_FAILED && app_check_excuse(d->s, vm) != NULL) {
-        explain_line(e, "the failed check causes no action: %s", app_check_excuse(d->s, vm));
+    if (vm->check.state == CHECK_FAILED && app_check_why_no_action(d->s, vm) != NULL) {
+        explain_line(e, "the failed check causes no action: %s", app_check_why_no_action(d->s, vm));
     }
     if (lost != NULL) {
         uplinks_text(lost, name);
         explain_line(e, "%s has no uplink on the VM's node; %s", name,
-                     !vm_follows_network(d->s, vm) ? "the VM stays there (network_loss=wait)"
-                                                   : "the VM is live-migrated if another node can take it");
+                     !vm_moves_on_network_loss(d->s, vm)
+                         ? "the VM stays there (network_loss=wait)"
+                         : "the VM is live-migrated if another node can take it");
     }
 }
 
@@ -118,14 +119,14 @@ static void explain_host(const struct explanation *e, const struct vm *vm)
 
 /* Whether the operation only failed to move the VM off this node, which says nothing against the node.
  * This is false once the VM was saved, because the node may then have failed to restore it. */
-static bool is_failed_leave(const struct vm *vm, const struct op *o, uint32_t node)
+static bool failed_only_to_leave(const struct vm *vm, const struct op *o, uint32_t node)
 {
     return op_row(o->kind)->moves && o->from == node && vm->saved.tag < o->id;
 }
 
 /* Returns the recent or running operation that failed to start the VM on this node or to migrate it there.
  * Returns NULL if there is none, or if a later operation has used the node or is using it now. */
-static const struct op *failed_there(const struct state *s, const struct vm *vm, uint32_t node)
+static const struct op *recent_failure_on_node(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = s->ops; i-- > 0;) {
         const struct op *o = &s->op[i];
@@ -134,11 +135,11 @@ static const struct op *failed_there(const struct state *s, const struct vm *vm,
         if (op_row(o->kind)->subject != OF_VM || strcmp(o->subject, vm->name) != 0) {
             continue;
         }
-        if (o->state >= OPS_DONE && s->time_ms - o->ended_ms > JUST_MS) {
+        if (o->state >= OPS_DONE && s->time_ms - o->ended_ms > RECENT_FAILURE_MS) {
             return NULL;
         }
         if ((moves || o->kind == OP_START) && (o->tried & NODE_BIT(node)) != 0 &&
-            !is_failed_leave(vm, o, node)) {
+            !failed_only_to_leave(vm, o, node)) {
             return o;
         }
         if ((o->state <= OPS_DONE && o->to == node) || (o->state == OPS_DONE && moves && o->from == node)) {
@@ -151,8 +152,8 @@ static const struct op *failed_there(const struct state *s, const struct vm *vm,
 /* Describes the operation's failure on node n. An operation stores only its last error, so an earlier
  * failure refers to the event history. A failed migration names both nodes, because either may be at
  * fault. */
-static void say_failure(const struct state *s, const struct node *n, const struct op *o, char *out,
-                        size_t size)
+static void describe_failure(const struct state *s, const struct node *n, const struct op *o, char *out,
+                             size_t size)
 {
     const struct node *from = state_node(s, o->from);
     char where[NAME_SIZE + 16], between[2 * NAME_SIZE + 32];
@@ -185,11 +186,11 @@ static void add_reason(struct verdict_reasons *r, const char *text)
 }
 
 /* Returns the verdict for a node that the VM is not on, and adds the reasons to r. */
-static enum node_verdict judge_other(const struct decide *d, const struct vm *vm, const struct node *n,
-                                     struct verdict_reasons *r)
+static enum node_verdict verdict_for_other_node(const struct decide *d, const struct vm *vm,
+                                                const struct node *n, struct verdict_reasons *r)
 {
     const struct place p = {.need_room = true};
-    const struct op *failed = failed_there(d->s, vm, n->id);
+    const struct op *failed = recent_failure_on_node(d->s, vm, n->id);
     char why[sizeof r->text[0]];
     bool soon = false;
 
@@ -203,7 +204,7 @@ static enum node_verdict judge_other(const struct decide *d, const struct vm *vm
         return VERDICT_EXCLUDED;
     }
     if (failed != NULL) {
-        say_failure(d->s, n, failed, why, sizeof why);
+        describe_failure(d->s, n, failed, why, sizeof why);
     }
     add_reason(r, why);
     if (n->unsteady) {
@@ -212,13 +213,13 @@ static enum node_verdict judge_other(const struct decide *d, const struct vm *vm
     return failed != NULL ? VERDICT_FAILED : VERDICT_POSSIBLE;
 }
 
-static enum node_verdict judge_node(const struct decide *d, const struct vm *vm, const struct node *n,
-                                    struct verdict_reasons *r)
+static enum node_verdict verdict_for_node(const struct decide *d, const struct vm *vm, const struct node *n,
+                                          struct verdict_reasons *r)
 {
     const struct claim *c = vm_claim(vm, n->id);
 
     if (c == NULL || vm_where(d->s, vm) != n->id) {
-        return judge_other(d, vm, n, r);
+        return verdict_for_other_node(d, vm, n, r);
     }
     if (c->obs == OBS_UNKNOWN || n->state != NODE_ONLINE || node_may_come(d->s, n)) {
         add_reason(r, "the VM may be on this node, but the cluster cannot confirm that now");
@@ -243,7 +244,7 @@ static void explain_verdict(const struct explanation *e, const struct decide *d,
                             const struct node *n)
 {
     struct verdict_reasons r = {.n = 0};
-    enum node_verdict verdict = judge_node(d, vm, n, &r);
+    enum node_verdict verdict = verdict_for_node(d, vm, n, &r);
 
     explain_line(e, "  %s: %s%s%s%s", n->name, verdict == VERDICT_EXCLUDED ? "excluded: " : "", r.text[0],
                  r.n > 1 ? "; " : "", r.text[1]);
@@ -255,7 +256,7 @@ static void explain_verdict(const struct explanation *e, const struct decide *d,
 /* ---- blockers ---- */
 
 /* Reports that the VM cannot start because it may be on an external host (H1). */
-static void explain_away(const struct explanation *e, const struct vm *vm)
+static void explain_external_host(const struct explanation *e, const struct vm *vm)
 {
     char reason[2 * TEXT_SIZE], hint[TEXT_SIZE];
 
@@ -284,7 +285,7 @@ static void explain_replica(const struct explanation *e, const struct vm *vm)
             "if you are sure that the VM is not running at the replica site: clusterctl %s --force %s",
             vm->claims == 0 ? "vm start" : "replica remove", vm->name);
         explain_blocker(e, "", reason, hint);
-    } else if (r != NULL && vm_goes_to_site(vm)) {
+    } else if (r != NULL && vm_is_failing_over(vm)) {
         text_format(reason, sizeof reason,
                     "the VM is failing over to site '%s' and cannot start here unless that site cancels the "
                     "failover (H1)",
@@ -302,7 +303,7 @@ static void explain_replica(const struct explanation *e, const struct vm *vm)
 }
 
 /* Writes a hint if the VM may be on a node that is not ready. Keeps an existing hint. */
-static void hint_of_node(const struct decide *d, const struct vm *vm, char hint[TEXT_SIZE])
+static void hint_for_unready_node(const struct decide *d, const struct vm *vm, char hint[TEXT_SIZE])
 {
     for (unsigned i = 0; i < vm->claims && hint[0] == '\0'; i++) {
         const struct node *n = state_node(d->s, vm->claim[i].node);
@@ -338,13 +339,13 @@ static void explain_waits(const struct explanation *e, struct decide *d, const s
     if (d->note[0] != '\0' && is_progressing(d, vm)) {
         explain_line(e, EXPLAIN_WAITS "%s", d->note);
     } else if (d->note[0] != '\0') {
-        hint_of_node(d, vm, hint);
+        hint_for_unready_node(d, vm, hint);
         if (hint[0] == '\0' && needs_manual_start(vm)) {
             text_format(hint, sizeof hint, "to start the VM manually: clusterctl vm start %s", vm->name);
         }
         explain_blocker(e, EXPLAIN_WAITS, d->note, hint);
     } else if (hint[0] != '\0') {
-        if (!last_copy_say(d->s, vm, reason, hint)) {
+        if (!last_copy_describe(d->s, vm, reason, hint)) {
             text_format(reason, sizeof reason, "the VM cannot leave node '%s', which is being drained",
                         decide_node_name(d, vm_where(d->s, vm)));
         }
@@ -364,8 +365,8 @@ void explain_vm(const struct state *s, const struct world *w, const struct vm *v
                  priority_key((enum priority)vm->set.priority));
     explain_claims(e, &d, vm);
     explain_op(e, &d, vm);
-    explain_notes(e, vm);
-    explain_away(e, vm);
+    explain_pending_changes(e, vm);
+    explain_external_host(e, vm);
     explain_replica(e, vm);
     explain_rules(e, &d, vm);
     explain_guest(e, &d, vm);

@@ -12,7 +12,7 @@
 
 /* ---- where a VM would go ---- */
 
-static void remark_on(const struct decide *d, const struct vm *vm, struct node_rank *r)
+static void set_rank_remark(const struct decide *d, const struct vm *vm, struct node_rank *r)
 {
     text_format(r->remark, sizeof r->remark, "%s",
                 vm_claim(vm, r->node) != NULL                    ? "current node"
@@ -31,8 +31,8 @@ static int spare_nodes_with(const struct state *s, const struct world *w, const 
     return core_spare(s, w, vm, node, &sp) == 0 && sp.vms > 0 ? (int)sp.nodes : -1;
 }
 
-unsigned outlook_where(const struct state *s, const struct world *w, const struct vm *vm,
-                       struct node_rank out[NODES_MAX])
+unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const struct vm *vm,
+                            struct node_rank out[NODES_MAX])
 {
     const struct place p = {.need_room = true};
     node_set fit = 0, excluded = 0;
@@ -46,7 +46,7 @@ unsigned outlook_where(const struct state *s, const struct world *w, const struc
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (vm_claim(vm, id) != NULL) {
             out[n] = (struct node_rank){id, 0, rating_of(&d, vm, id), -1, ""};
-            remark_on(&d, vm, &out[n++]);
+            set_rank_remark(&d, vm, &out[n++]);
         } else if (s->node[id].id != 0) {
             *(place_fits(&d, vm, id, &p, &soon, why) ? &fit : &excluded) |= NODE_BIT(id);
         }
@@ -55,7 +55,7 @@ unsigned outlook_where(const struct state *s, const struct world *w, const struc
         uint32_t id = place_best(&d, fit, place_preferred(vm), vm, &ground);
 
         out[n] = (struct node_rank){id, ++rank, rating_of(&d, vm, id), -1, ""};
-        remark_on(&d, vm, &out[n++]);
+        set_rank_remark(&d, vm, &out[n++]);
         fit &= ~NODE_BIT(id);
     }
     for (; excluded != 0; excluded &= excluded - 1) {
@@ -80,7 +80,7 @@ uint32_t outlook_fence_ms(const struct state *s, const struct node *n)
 {
     uint32_t ms = n->pace.fence_ms;
 
-    if (fences_of_power(s, n->id) == 0 || !fence_is_possible(s, n->id)) {
+    if (count_power_fences(s, n->id) == 0 || !fence_is_possible(s, n->id)) {
         return n->armed_ms != 0 ? core_takeover_ms(s, n) : FENCE_NEVER;
     }
     for (uint32_t id = 1; id <= NODES_MAX && ms == 0; id++) { /* hosts tend to have the same kind of BMC */
@@ -97,8 +97,8 @@ struct queues {
     unsigned *on_volume; /* owned; in the order of s->volume */
 };
 
-static uint64_t starts_after_ms(const struct state *s, struct queues *q, const struct vm *vm,
-                                uint32_t start_ms)
+static uint64_t queue_delay_ms(const struct state *s, struct queues *q, const struct vm *vm,
+                               uint32_t start_ms)
 {
     uint32_t slots = s->opt.starts_per_node, node = vm->plan;
     uint64_t ms =
@@ -107,16 +107,17 @@ static uint64_t starts_after_ms(const struct state *s, struct queues *q, const s
     q->work_ms[node] += start_ms;
     q->starts[node]++;
     for (unsigned i = 0; i < s->volumes; i++) {
-        uint32_t most = order_most_starts(s, s->volume[i]);
-        uint64_t turn_ms =
-            most != 0 && vm_is_on(vm, s->volume[i]) ? (uint64_t)(q->on_volume[i]++ / most) * BOOT_MS : 0;
+        uint32_t most = order_start_limit(s, s->volume[i]);
+        uint64_t turn_ms = most != 0 && vm_uses_volume(vm, s->volume[i])
+                               ? (uint64_t)(q->on_volume[i]++ / most) * BOOT_MS
+                               : 0;
 
         ms = turn_ms > ms ? turn_ms : ms;
     }
     return ms;
 }
 
-static void fail_over(struct decide *d, struct queues *q, uint32_t first_ms, struct vm_failover *f)
+static void predict_failover(struct decide *d, struct queues *q, uint32_t first_ms, struct vm_failover *f)
 {
     const struct place p = {.need_room = true};
     uint32_t start_ms = f->vm->pace.start_ms != 0 ? f->vm->pace.start_ms : GUESS_START_MS;
@@ -130,13 +131,13 @@ static void fail_over(struct decide *d, struct queues *q, uint32_t first_ms, str
     }
     f->to = place_of(d, f->vm, &p, &soon, f->why);
     if (f->to != 0) {
-        ms = first_ms + starts_after_ms(d->s, q, f->vm, start_ms) + start_ms;
+        ms = first_ms + queue_delay_ms(d->s, q, f->vm, start_ms) + start_ms;
         f->down_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
         f->measured = f->vm->pace.start_ms != 0;
     }
 }
 
-static void lose(struct state *s, struct world *w, struct node *n)
+static void simulate_node_loss(struct state *s, struct world *w, struct node *n)
 {
     const struct event e = {.kind = EV_NODE_DOWN, .node = n->id, .time_ms = s->time_ms};
     struct applied applied = {0};
@@ -165,7 +166,7 @@ int outlook_if_lost(struct state *copy, const struct world *w, uint32_t node, ui
             lost[n++] = copy->vm[i];
         }
     }
-    lose(copy, &after, &copy->node[node]);
+    simulate_node_loss(copy, &after, &copy->node[node]);
     decide_init(&d, copy, &after, NULL);
     d.all = true;
     (void)place_plan(&d, lost, n);
@@ -176,7 +177,7 @@ int outlook_if_lost(struct state *copy, const struct world *w, uint32_t node, ui
             struct vm_failover f = {.vm = lost[i]};
 
             if (lost[i]->unit == (unit <= d.units ? unit : 0)) {
-                fail_over(&d, &q, first_ms, &f);
+                predict_failover(&d, &q, first_ms, &f);
                 cb(ctx, &f);
             }
         }

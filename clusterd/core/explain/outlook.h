@@ -16,8 +16,8 @@ struct node_rank {
 
 /* Fills one row for each node: first the VM's current nodes, then the candidates in order of preference,
  * then the excluded nodes. Returns the number of rows. */
-unsigned outlook_where(const struct state *s, const struct world *w, const struct vm *vm,
-                       struct node_rank out[NODES_MAX]);
+unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const struct vm *vm,
+                            struct node_rank out[NODES_MAX]);
 
 struct vm_failover {
     const struct vm *vm;

@@ -6,7 +6,7 @@
 
 /* ---- the devices ---- */
 
-bool fence_cuts_disks(const struct state *s, const struct fence_device *f)
+bool fence_blocks_disks(const struct state *s, const struct fence_device *f)
 {
     return s->level >= 6 && fence_kind(f->agent) != FENCE_POWER;
 }
@@ -16,12 +16,12 @@ bool fence_has_keys(const struct state *s, const struct fence_device *f)
     return s->level >= 6 && fence_kind(f->agent) == FENCE_KEYS;
 }
 
-unsigned fences_of_power(const struct state *s, uint32_t node)
+unsigned count_power_fences(const struct state *s, uint32_t node)
 {
     unsigned n = 0;
 
     for (unsigned i = 0; i < s->fences; i++) {
-        n += (s->fence[i]->nodes & NODE_BIT(node)) != 0 && !fence_cuts_disks(s, s->fence[i]);
+        n += (s->fence[i]->nodes & NODE_BIT(node)) != 0 && !fence_blocks_disks(s, s->fence[i]);
     }
     return n;
 }
@@ -31,13 +31,13 @@ const struct fence_device *fence_power_next(const struct state *s, uint32_t node
 {
     const struct fence_device *f = state_fence_next(s, node, level, after);
 
-    while (f != NULL && fence_cuts_disks(s, f)) {
+    while (f != NULL && fence_blocks_disks(s, f)) {
         f = state_fence_next(s, node, level, f->name);
     }
     return f;
 }
 
-node_set fence_hands(const struct state *s, const struct fence_device *f, uint32_t target)
+node_set fence_capable_nodes(const struct state *s, const struct fence_device *f, uint32_t target)
 {
     node_set hands = ~(node_set)0;
 
@@ -48,7 +48,7 @@ node_set fence_hands(const struct state *s, const struct fence_device *f, uint32
     return hands;
 }
 
-bool fence_level_is_over(const struct state *s, uint32_t node, uint32_t level)
+bool fence_level_is_done(const struct state *s, uint32_t node, uint32_t level)
 {
     const struct fence_device *f = state_fence_next(s, node, level, "");
 
@@ -58,7 +58,7 @@ bool fence_level_is_over(const struct state *s, uint32_t node, uint32_t level)
     return f == NULL;
 }
 
-bool node_is_cut_off(const struct state *s, uint32_t node)
+bool node_is_disk_fenced(const struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         if ((s->fence[i]->cut & NODE_BIT(node)) != 0) {
@@ -133,7 +133,7 @@ bool fence_has_disk(const struct state *s, const struct fence_device *f, const c
 }
 
 /* Whether some device has blocked the node's access to the LUN or, with `could`, is able to block it. */
-static bool lun_is_cut(const struct state *s, uint32_t node, const char *lun, size_t len, bool could)
+static bool lun_is_fenced(const struct state *s, uint32_t node, const char *lun, size_t len, bool could)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         const struct fence_device *f = s->fence[i];
@@ -146,7 +146,7 @@ static bool lun_is_cut(const struct state *s, uint32_t node, const char *lun, si
     return false;
 }
 
-bool volume_is_cut_off(const struct state *s, const struct volume *v, uint32_t node, bool could)
+bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32_t node, bool could)
 {
     const char *at = v->luns, *lun;
     size_t len;
@@ -155,22 +155,22 @@ bool volume_is_cut_off(const struct state *s, const struct volume *v, uint32_t n
         return false; /* the node knows no LUNs for this volume, as with NFS */
     }
     while ((lun = next_lun(&at, &len)) != NULL) {
-        if (!lun_is_cut(s, node, lun, len, could)) {
+        if (!lun_is_fenced(s, node, lun, len, could)) {
             return false;
         }
     }
     return true;
 }
 
-bool vm_is_cut_off(const struct state *s, const struct vm *vm, uint32_t node)
+bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node)
 {
-    if (!node_is_cut_off(s, node) || vm->copy != NULL || vm->disks == 0) {
+    if (!node_is_disk_fenced(s, node) || vm->copy != NULL || vm->disks == 0) {
         return false; /* during a storage migration, the files are in two places */
     }
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
 
-        if (v == NULL || !volume_is_cut_off(s, v, node, false)) {
+        if (v == NULL || !volume_is_disk_fenced(s, v, node, false)) {
             return false;
         }
     }
@@ -190,7 +190,7 @@ bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns)
 
 /* The first node that reports LUNs sets the volume's list. A node that reports other LUNs, or none, is not
  * covered by disk fencing, because it may reach the same files through another host. */
-void volume_note_luns(struct volume *v, uint32_t node, const char *luns)
+void volume_record_luns(struct volume *v, uint32_t node, const char *luns)
 {
     bool some = luns != NULL && luns[0] != '\0' && strlen(luns) < sizeof v->luns;
 
@@ -218,7 +218,8 @@ bool node_awaits_keys(const struct state *s, uint32_t node)
     return false;
 }
 
-bool vm_is_behind(const struct state *s, const struct vm *vm, const struct fence_device *f, uint32_t node)
+bool vm_uses_fenced_lun(const struct state *s, const struct vm *vm, const struct fence_device *f,
+                        uint32_t node)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
@@ -236,14 +237,14 @@ const struct fence_device *vm_lacks_key(const struct state *s, const struct vm *
         const struct fence_device *f = s->fence[i];
 
         if (fence_has_keys(s, f) && (f->nodes & ~f->keyed & NODE_BIT(node)) != 0 &&
-            ((fence_awaits_keys(s, f) & NODE_BIT(node)) != 0 || vm_is_behind(s, vm, f, node))) {
+            ((fence_awaits_keys(s, f) & NODE_BIT(node)) != 0 || vm_uses_fenced_lun(s, vm, f, node))) {
             return f;
         }
     }
     return NULL;
 }
 
-node_set vm_keyless(const struct state *s, const struct vm *vm)
+node_set vm_nodes_lacking_key(const struct state *s, const struct vm *vm)
 {
     node_set open = 0, keyless = 0;
 

@@ -20,38 +20,39 @@
 #include "core/decide/decide.h"
 
 /* Whether the device blocks disk access instead of cutting the power. */
-bool fence_cuts_disks(const struct state *s, const struct fence_device *f);
+bool fence_blocks_disks(const struct state *s, const struct fence_device *f);
 /* Whether the device uses SCSI reservations, for which each node must register a key. */
 bool fence_has_keys(const struct state *s, const struct fence_device *f);
 /* Counts the fence devices that can power the node off. */
-unsigned fences_of_power(const struct state *s, uint32_t node);
+unsigned count_power_fences(const struct state *s, uint32_t node);
 /* Like state_fence_next(), but returns only devices that cut the power. */
 const struct fence_device *fence_power_next(const struct state *s, uint32_t node, uint32_t level,
                                             const char *after);
 /* Returns the nodes that can run the agents of f's fence level. An agent that uses reservation keys can
  * run only on its device's own nodes, because it needs access to the disks. */
-node_set fence_hands(const struct state *s, const struct fence_device *f, uint32_t target);
+node_set fence_capable_nodes(const struct state *s, const struct fence_device *f, uint32_t target);
 /* Whether every device of this fence level has already blocked the node's disk access. */
-bool fence_level_is_over(const struct state *s, uint32_t node, uint32_t level);
+bool fence_level_is_done(const struct state *s, uint32_t node, uint32_t level);
 /* Whether any device has blocked the node's disk access since the node booted. */
-bool node_is_cut_off(const struct state *s, uint32_t node);
+bool node_is_disk_fenced(const struct state *s, uint32_t node);
 
 /* Whether fencing has blocked the node's writes to the whole volume. With `could`, whether the devices
  * that use reservation keys would be able to do so. */
-bool volume_is_cut_off(const struct state *s, const struct volume *v, uint32_t node, bool could);
+bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32_t node, bool could);
 /* Whether fencing has blocked the node's writes to all files of the VM, as D7 requires. */
-bool vm_is_cut_off(const struct state *s, const struct vm *vm, uint32_t node);
+bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node);
 
 /* Whether the device controls the node's access to at least one LUN of the volume. */
 bool fence_has_volume(const struct state *s, const struct fence_device *f, const struct volume *v,
                       uint32_t node);
 /* Whether the device controls the node's access to a volume of the VM. */
-bool vm_is_behind(const struct state *s, const struct vm *vm, const struct fence_device *f, uint32_t node);
+bool vm_uses_fenced_lun(const struct state *s, const struct vm *vm, const struct fence_device *f,
+                        uint32_t node);
 /* Whether the device registers keys on this block device, as far as its path or its volume shows. */
 bool fence_has_disk(const struct state *s, const struct fence_device *f, const char *path);
 /* Records the LUNs that the node reports for the volume. NULL or "" means that it knows none. */
-void volume_note_luns(struct volume *v, uint32_t node, const char *luns);
-/* Whether volume_note_luns() would change anything. */
+void volume_record_luns(struct volume *v, uint32_t node, const char *luns);
+/* Whether volume_record_luns() would change anything. */
 bool volume_luns_differ(const struct volume *v, uint32_t node, const char *luns);
 
 /* Returns the device's nodes that have not tried to register their keys since they booted. */
@@ -62,7 +63,7 @@ bool node_awaits_keys(const struct state *s, uint32_t node);
 /* Returns a device whose key the node must register before it can run the VM, or NULL. */
 const struct fence_device *vm_lacks_key(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns the nodes that lack a key which the VM needs. */
-node_set vm_keyless(const struct state *s, const struct vm *vm);
+node_set vm_nodes_lacking_key(const struct state *s, const struct vm *vm);
 
 /* ---- applying events (disk_fence_apply.c) ---- */
 
@@ -72,15 +73,15 @@ void disk_fence_begins(struct state *s, const struct fence_device *f, uint32_t n
  * true if the job only concerned disk access. */
 bool disk_fence_result(struct apply *a, struct node *n, const struct job *j);
 /* Applies DL_ENDED: a lost node has had enough time to stop its VMs itself (S2). */
-int deadline_ended(struct apply *a);
+int deadline_vms_stopped(struct apply *a);
 void disk_fence_node_up(struct state *s, uint32_t node, bool new_boot);
 /* Clears the fencing records of a node that was removed from the cluster. */
-void disk_fence_forget(struct state *s, uint32_t node);
+void disk_fence_remove_node(struct state *s, uint32_t node);
 /* These apply the steps of a key registration (JOB_KEY): its start, its result (`why` is NULL on success),
  * and the expiry of the retry delay. */
 int check_key_job(struct apply *a, const struct fence_device *f);
-void key_result(struct apply *a, const struct job *j, const char *why);
-int deadline_unkeyed(struct apply *a);
+void apply_key_result(struct apply *a, const struct job *j, const char *why);
+int deadline_key_retry(struct apply *a);
 /* Makes all nodes register their keys again, because a registered key has vanished from the disks. */
 void disk_fence_keys_lost(struct apply *a, const char *device);
 /*
@@ -91,6 +92,6 @@ int check_disk_fence(struct apply *a, const struct fence_device *f, const struct
 
 /* ---- decisions (decide/fence.c) ---- */
 
-void decide_keys(struct decide *d, const struct node *n);
+void decide_key_registration(struct decide *d, const struct node *n);
 
 #endif

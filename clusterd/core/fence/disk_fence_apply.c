@@ -9,9 +9,9 @@
 
 /* Releases the claims of the node's VMs once both conditions hold, in either order: its disk access is
  * blocked, and it has had time to stop its VMs. */
-static void free_vms(struct apply *a, struct node *n)
+static void release_disk_fenced_vms(struct apply *a, struct node *n)
 {
-    if (n->ended && node_is_cut_off(a->s, n->id)) {
+    if (n->ended && node_is_disk_fenced(a->s, n->id)) {
         node_drop_cut_off(a, n->id, n->loss);
     }
 }
@@ -41,7 +41,7 @@ bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
 {
     const struct fence_device *f = state_fence(a->s, j->subject), *k;
 
-    if (f == NULL || !fence_cuts_disks(a->s, f) || fence_power_next(a->s, n->id, f->level, "") != NULL) {
+    if (f == NULL || !fence_blocks_disks(a->s, f) || fence_power_next(a->s, n->id, f->level, "") != NULL) {
         return false; /* this fence level also cut the power */
     }
     k = still_registering(a->s, n->id, f->level);
@@ -68,14 +68,14 @@ bool disk_fence_result(struct apply *a, struct node *n, const struct job *j)
                         "not powered off",
                         "its disks were cut off by '%s', and its power is on"),
                 f->name);
-    free_vms(a, n);
-    if (fences_of_power(a->s, n->id) == 0) {
+    release_disk_fenced_vms(a, n);
+    if (count_power_fences(a->s, n->id) == 0) {
         op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);
     }
     return true;
 }
 
-int deadline_ended(struct apply *a)
+int deadline_vms_stopped(struct apply *a)
 {
     struct node *n = state_node(a->s, (uint32_t)a->e->id);
 
@@ -85,7 +85,7 @@ int deadline_ended(struct apply *a)
             "the timer is ignored, because the node failure that started it has already been handled");
     }
     n->ended = true;
-    free_vms(a, n);
+    release_disk_fenced_vms(a, n);
     return 0;
 }
 
@@ -106,7 +106,7 @@ void disk_fence_node_up(struct state *s, uint32_t node, bool new_boot)
     }
 }
 
-void disk_fence_forget(struct state *s, uint32_t node)
+void disk_fence_remove_node(struct state *s, uint32_t node)
 {
     disk_fence_node_up(s, node, true);
     for (unsigned i = 0; i < s->fences; i++) {
@@ -142,7 +142,7 @@ int check_key_job(struct apply *a, const struct fence_device *f)
     return 0;
 }
 
-void key_result(struct apply *a, const struct job *j, const char *why)
+void apply_key_result(struct apply *a, const struct job *j, const char *why)
 {
     struct fence_device *f = state_fence(a->s, j->subject);
     node_set bit = NODE_BIT(j->node);
@@ -155,7 +155,8 @@ void key_result(struct apply *a, const struct job *j, const char *why)
         f->busy &= ~bit;
         f->failed &= ~bit;
         f->keyed |= bit;
-        fence_saw(a, f, j->node, j->id, true); /* `on` succeeds only once the disks list the key (N5) */
+        fence_record_status(a, f, j->node, j->id,
+                            true); /* `on` succeeds only once the disks list the key (N5) */
         if (f->failed == 0) {
             fence_note(a, f->name, "");
         }
@@ -168,7 +169,7 @@ void key_result(struct apply *a, const struct job *j, const char *why)
     fence_note(a, f->name, text);
 }
 
-int deadline_unkeyed(struct apply *a)
+int deadline_key_retry(struct apply *a)
 {
     for (unsigned i = 0; i < a->s->fences; i++) {
         struct fence_device *f = a->s->fence[i];
@@ -197,7 +198,7 @@ void disk_fence_keys_lost(struct apply *a, const char *device)
 
 /* ---- commands ---- */
 
-static int check_gone(struct apply *a, const struct fence_device *old)
+static int check_device_removable(struct apply *a, const struct fence_device *old)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(a->s, id);
@@ -216,14 +217,16 @@ static int check_gone(struct apply *a, const struct fence_device *old)
 
 int check_disk_fence(struct apply *a, const struct fence_device *f, const struct fence_device *old)
 {
-    if ((old != NULL && check_gone(a, old) != 0) || (f != NULL && shared_check_fence(a, f) != 0)) {
+    if ((old != NULL && check_device_removable(a, old) != 0) ||
+        (f != NULL && shared_check_fence(a, f) != 0)) {
         return a->out->rc;
     }
     for (unsigned i = 0; i < a->s->vms && f != NULL && fence_has_keys(a->s, f); i++) {
         const struct vm *vm = a->s->vm[i];
         uint32_t on = vm->claims > 0 ? vm->claim[0].node : 0;
 
-        if (on != 0 && (old == NULL || (old->keyed & NODE_BIT(on)) == 0) && vm_is_behind(a->s, vm, f, on)) {
+        if (on != 0 && (old == NULL || (old->keyed & NODE_BIT(on)) == 0) &&
+            vm_uses_fenced_lun(a->s, vm, f, on)) {
             (void)reject(a, RC_REFUSED, "VM '%s' is running on a disk that fence device '%s' controls",
                          vm->name, f->name);
             advise(a, "stop the VMs on that storage, add the device, then start the VMs again; once one node "

@@ -34,7 +34,7 @@ void core_takeover_parts(const struct state *s, const struct node *n, char *out,
 }
 
 /* core_takeover_parts() in the wording that the state must use up to feature level 6 (A13). */
-static void released_parts(const struct node *n, char *out, size_t size)
+static void takeover_parts_released(const struct node *n, char *out, size_t size)
 {
     /* released wording */
     (void)snprintf(
@@ -106,7 +106,7 @@ int deadline_self_fence(struct apply *a)
     if (a->s->level >= 7) {
         core_takeover_parts(a->s, n, parts, sizeof parts);
     } else {
-        released_parts(n, parts, sizeof parts);
+        takeover_parts_released(n, parts, sizeof parts);
     }
     node_down(a, n, false);
     op_end_of_node(a, n->id, OP_FENCE, OPS_DONE, NULL);

@@ -31,7 +31,7 @@ const struct fence_device *fence_level_unverified(const struct state *s, uint32_
     bool power = fence_power_next(s, node, level, "") != NULL;
     const struct fence_device *f = state_fence_next(s, node, level, "");
 
-    while (f != NULL && (fence_is_verified(s, f, node) || (power && fence_cuts_disks(s, f)))) {
+    while (f != NULL && (fence_is_verified(s, f, node) || (power && fence_blocks_disks(s, f)))) {
         f = state_fence_next(s, node, level, f->name);
     }
     return f;
@@ -104,16 +104,17 @@ node_set fence_nodes_up(const struct state *s)
 
 /* Whether a status report applies to the device's current settings and to the current boot of a running
  * node. */
-static bool answer_counts(const struct state *s, const struct fence_device *f, uint32_t node, uint64_t since)
+static bool status_is_current(const struct state *s, const struct fence_device *f, uint32_t node,
+                              uint64_t since)
 {
     return s->level >= FENCE_VERIFY_LEVEL && node != 0 &&
            (f->nodes & fence_nodes_up(s) & NODE_BIT(node)) != 0 && since >= f->added &&
            since >= s->node[node].booted && !fence_is_message(f->agent);
 }
 
-void fence_saw(struct apply *a, struct fence_device *f, uint32_t node, uint64_t since, bool on)
+void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node, uint64_t since, bool on)
 {
-    if (!answer_counts(a->s, f, node, since)) {
+    if (!status_is_current(a->s, f, node, since)) {
         return;
     }
     if (on) {
@@ -134,7 +135,7 @@ int apply_fence_seen(struct apply *a)
     struct fence_device *f = state_fence(a->s, e->subject);
     char text[TEXT_SIZE];
 
-    if (f == NULL || !answer_counts(a->s, f, e->to, e->index)) {
+    if (f == NULL || !status_is_current(a->s, f, e->to, e->index)) {
         return reject(a, RC_REFUSED, "the status that fence device '%s' reported for node %u is out of date",
                       e->subject, e->to);
     }
@@ -144,7 +145,7 @@ int apply_fence_seen(struct apply *a)
         fence_note(a, f->name, text);
         return 0;
     }
-    fence_saw(a, f, e->to, e->index, e->num == FENCE_SAYS_ON);
+    fence_record_status(a, f, e->to, e->index, e->num == FENCE_SAYS_ON);
     if ((f->nodes & fence_nodes_up(a->s) & ~f->verified) == 0) {
         fence_note(a, f->name, "");
     }
@@ -171,7 +172,7 @@ int apply_fence_refuted(struct apply *a)
     return 0;
 }
 
-void fence_distrust(struct state *s, uint32_t node)
+void fence_revoke_verification(struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         if (!fence_has_keys(s, s->fence[i])) {
@@ -181,7 +182,7 @@ void fence_distrust(struct state *s, uint32_t node)
 }
 
 /* A registered key is the only ON report that older versions recorded. All other devices must be queried. */
-void fence_verify_begins(struct state *s)
+void fence_verify_init(struct state *s)
 {
     for (unsigned i = 0; i < s->fences; i++) {
         s->fence[i]->verified = s->fence[i]->keyed;
@@ -204,7 +205,8 @@ const char *fence_failure(const struct apply *a, const struct job *j, char out[T
 
 /* Returns the value that the agent receives for a parameter when it fences this node, or NULL. The
  * parameter's name is the first `len` bytes of `key`. */
-static const char *setting(const struct fence_device *f, const char *key, size_t len, const char *node)
+static const char *effective_param(const struct fence_device *f, const char *key, size_t len,
+                                   const char *node)
 {
     const char *value = fence_own(f->param, f->params, key, len, node);
 
@@ -217,12 +219,13 @@ static const char *setting(const struct fence_device *f, const char *key, size_t
 }
 
 /* Whether each parameter of f has the same value in `other`, for this node. */
-static bool settings_within(const struct fence_device *f, const struct fence_device *other, const char *node)
+static bool params_are_subset(const struct fence_device *f, const struct fence_device *other,
+                              const char *node)
 {
     for (unsigned i = 0; i < f->params; i++) {
         const char *key = f->param[i].key;
         size_t len = strcspn(key, ".");
-        const char *x = setting(f, key, len, node), *y = setting(other, key, len, node);
+        const char *x = effective_param(f, key, len, node), *y = effective_param(other, key, len, node);
 
         if (x != NULL && (y == NULL || strcmp(x, y) != 0)) {
             return false;
@@ -231,7 +234,7 @@ static bool settings_within(const struct fence_device *f, const struct fence_dev
     return true;
 }
 
-void fence_inherit(struct apply *a, struct fence_device *f, const struct fence_device *old)
+void fence_inherit_verification(struct apply *a, struct fence_device *f, const struct fence_device *old)
 {
     if (a->s->level < FENCE_VERIFY_LEVEL) {
         return;
@@ -245,7 +248,7 @@ void fence_inherit(struct apply *a, struct fence_device *f, const struct fence_d
         const char *name = a->s->node[id].name;
         node_set bit = f->nodes & NODE_BIT(id);
 
-        if (bit != 0 && settings_within(f, old, name) && settings_within(old, f, name)) {
+        if (bit != 0 && params_are_subset(f, old, name) && params_are_subset(old, f, name)) {
             f->verified |= old->verified & bit;
             f->said_off |= old->said_off & bit;
             f->refuted |= old->refuted & bit;

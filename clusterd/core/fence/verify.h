@@ -38,14 +38,14 @@ node_set fence_nodes_up(const struct state *s);
 /* ---- applying events ---- */
 
 /* Records that the device reported the node as on or off, in a query that began after entry `since`. */
-void fence_saw(struct apply *a, struct fence_device *f, uint32_t node, uint64_t since, bool on);
+void fence_record_status(struct apply *a, struct fence_device *f, uint32_t node, uint64_t since, bool on);
 /* Copies the verifications from the replaced device `old`, which may be NULL, for each node whose settings
  * are unchanged. */
-void fence_inherit(struct apply *a, struct fence_device *f, const struct fence_device *old);
+void fence_inherit_verification(struct apply *a, struct fence_device *f, const struct fence_device *old);
 /* Revokes the verification of a node's devices, because the fenced node returned without having rebooted. */
-void fence_distrust(struct state *s, uint32_t node);
+void fence_revoke_verification(struct state *s, uint32_t node);
 /* Initializes the verifications when the cluster reaches FENCE_VERIFY_LEVEL. */
-void fence_verify_begins(struct state *s);
+void fence_verify_init(struct state *s);
 /* Returns why a finished fence job does not confirm the fencing, or NULL if it does. */
 const char *fence_failure(const struct apply *a, const struct job *j, char out[TEXT_SIZE]);
 int apply_fence_seen(struct apply *a);

@@ -16,7 +16,7 @@
 
 /* The delay between a failure report and the reaction, so that failures of other VMs with the same cause
  * can be reported first. */
-static int64_t delay_ms(const struct vm *vm)
+static int64_t reaction_delay_ms(const struct vm *vm)
 {
     return 2 * (int64_t)vm->set.check_interval_ms + 5000;
 }
@@ -31,14 +31,14 @@ bool app_check_passed_here(const struct vm *vm)
     return vm->claims == 1 && vm->check.passed_at > vm->claim[0].index;
 }
 
-static void find_others(struct apply *a, struct vm *vm)
+static void mark_simultaneous_failures(struct apply *a, struct vm *vm)
 {
     for (unsigned i = 0; i < a->s->vms && vm->check.passed_at != 0; i++) {
         struct vm *other = a->s->vm[i];
         int64_t ago = a->e->time_ms - other->check.since_ms;
 
         if (other != vm && other->check.state == CHECK_FAILED && other->check.passed_at != 0 &&
-            ago <= TOGETHER_MS + delay_ms(other)) {
+            ago <= TOGETHER_MS + reaction_delay_ms(other)) {
             state_touch(a->s, other);
             vm->check.with_others = other->check.with_others = true;
         }
@@ -62,7 +62,7 @@ static bool check_result_is_current(const struct event *e, const struct vm *vm, 
 int apply_vm_check(struct apply *a)
 {
     const struct event *e = a->e;
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     const char *check = event_get(e, "check");
 
     if (vm == NULL) {
@@ -80,7 +80,7 @@ int apply_vm_check(struct apply *a)
     vm->check.passed_at = e->num == CHECK_PASSED ? a->index : vm->check.passed_at;
     text_copy(vm->check.answer, sizeof vm->check.answer, e->text);
     if (e->num == CHECK_FAILED) {
-        find_others(a, vm);
+        mark_simultaneous_failures(a, vm);
     }
     return 0;
 }
@@ -95,7 +95,7 @@ const char *app_check_host_fault(const struct state *s, const struct vm *vm)
     return vm_lost_network(s, vm, node) != NULL ? "a network of the VM has no uplink on its node" : NULL;
 }
 
-const char *app_check_excuse(const struct state *s, const struct vm *vm)
+const char *app_check_why_no_action(const struct state *s, const struct vm *vm)
 {
     if (vm->set.on_check_failed == CHECK_REPORT) {
         return "on_check_failed=report";
@@ -107,7 +107,7 @@ const char *app_check_excuse(const struct state *s, const struct vm *vm)
     if (!app_check_passed_here(vm)) {
         return "the check has not passed since the VM started or migrated";
     }
-    if (vm_is_last_copy(s, vm, NULL)) {
+    if (vm_holds_last_copy(s, vm, NULL)) {
         return "only the running VM still has the data of a deleted disk image (D11)";
     }
     if (vm->check.with_others) {
@@ -128,7 +128,7 @@ const char *app_check_excuse(const struct state *s, const struct vm *vm)
 }
 
 /* Chooses a reset or a shutdown. The VM is shut down only if the cluster would start it again (L1). */
-static enum op_kind remedy(const struct decide *d, const struct vm *vm)
+static enum op_kind choose_recovery_op(const struct decide *d, const struct vm *vm)
 {
     return vm->set.on_check_failed == CHECK_RESET || would_stay_off(d, vm) ? OP_RESET : OP_STOP;
 }
@@ -142,13 +142,14 @@ void app_checks_decide(struct decide *d)
         char why[TEXT_SIZE];
         struct event *e;
 
-        if (vm->check.state != CHECK_FAILED || app_check_excuse(d->s, vm) != NULL ||
-            !decide_ready(d, vm->claim[0].node) || optimize_is_recent(d, vm->check.since_ms, delay_ms(vm))) {
+        if (vm->check.state != CHECK_FAILED || app_check_why_no_action(d->s, vm) != NULL ||
+            !decide_ready(d, vm->claim[0].node) ||
+            optimize_is_recent(d, vm->check.since_ms, reaction_delay_ms(vm))) {
             continue;
         }
         text_format(why, sizeof why, "the application check '%.120s' has failed: %s (on_check_failed=%s)",
                     vm->set.check, vm->check.answer, words[vm->set.on_check_failed & 3]);
-        e = decide_emit_begin(d, vm, remedy(d, vm), 0, vm->claim[0].node, 0, why);
+        e = decide_emit_begin(d, vm, choose_recovery_op(d, vm), 0, vm->claim[0].node, 0, why);
         if (e != NULL) {
             e->flags = EVF_CHECK;
         }
@@ -158,13 +159,13 @@ void app_checks_decide(struct decide *d)
 int app_check_begins(struct apply *a, struct vm *vm)
 {
     const char *excuse =
-        vm->check.state != CHECK_FAILED ? "its check no longer fails" : app_check_excuse(a->s, vm);
+        vm->check.state != CHECK_FAILED ? "its check no longer fails" : app_check_why_no_action(a->s, vm);
 
     if (excuse != NULL) {
         return reject(a, RC_REFUSED, "VM '%s' is not reset or restarted: %s (G3)", vm->name, excuse);
     }
     vm_count_restart(a, vm);
-    turn_take(a, vm);
+    member_take_turn(a, vm);
     vm->check_avoids = vm->set.on_check_failed == CHECK_MOVE && a->e->num == OP_STOP ? vm->claim[0].node : 0;
     return 0;
 }

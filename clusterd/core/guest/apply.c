@@ -27,7 +27,7 @@ void guests_lost(struct apply *a, uint32_t node)
 int apply_vm_guest(struct apply *a)
 {
     const struct event *e = a->e;
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
 
     if (vm == NULL) {
@@ -77,6 +77,6 @@ int guest_reset(struct apply *a, struct vm *vm)
                       vm->name);
     }
     vm_count_restart(a, vm);
-    turn_take(a, vm);
+    member_take_turn(a, vm);
     return 0;
 }

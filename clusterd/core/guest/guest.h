@@ -17,18 +17,18 @@
 #define HEARTBEAT_MAX_MS 600000
 
 /* Returns the VM's `guests` rule, or NULL. */
-const struct rule *member_rule(const struct vm *vm);
+const struct rule *vm_guests_rule(const struct vm *vm);
 /* Returns the subset of `nodes` that hosts the fewest other members of the VM's guest cluster. */
-node_set member_emptiest(const struct vm *vm, node_set nodes);
+node_set member_least_crowded_nodes(const struct vm *vm, node_set nodes);
 /* Returns the nodes that host no more other members of the VM's guest cluster than `node` does. */
-node_set member_no_fuller(const struct vm *vm, uint32_t node);
+node_set member_no_more_crowded_nodes(const struct vm *vm, uint32_t node);
 /* Begins a migration for each rule that has several members on a node, if another node has fewer. */
 void members_spread(struct decide *d);
 
 /* Returns the downtime limit that QEMU gets for the live migration of a member. */
 uint32_t member_downtime_ms(const struct rule *r);
 /* Returns why any live migration would make the VM miss a heartbeat (a static string), or NULL. */
-const char *member_obstacle(const struct state *s, const struct vm *vm);
+const char *member_live_obstacle(const struct state *s, const struct vm *vm);
 /* Returns true if a paused arrival would exceed the VM's heartbeat; `why` then says what would help. */
 bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 /* Whether the VM is a running member, which would miss heartbeats if it were saved. */
@@ -40,7 +40,7 @@ int member_check_pause(struct apply *a, const struct vm *vm, const char *what);
 /* ---- turn.c: one member at a time migrates or is reset (G1) ---- */
 
 /* Makes the other members wait, because the VM is about to be migrated or reset. */
-void turn_take(const struct apply *a, struct vm *vm);
+void member_take_turn(const struct apply *a, struct vm *vm);
 /* Returns the member that the VM must wait for before it is reset, or NULL. */
 const struct vm *turn_delays_reset(const struct vm *vm);
 /* Returns true if the VM's migration may begin. Otherwise records what it waits for, or fails its
@@ -54,13 +54,13 @@ int deadline_turn(struct apply *a);
 /* ---- shared_disk.c: the exception to S8 ---- */
 
 /* Sets d->shared and d->reserved from the event's keys PREFIXshared and PREFIXreserved. */
-void shared_read(const struct event *e, const char *prefix, struct vm_next *d);
-bool vm_shares(const struct vm *vm, const char *path);
+void shared_disks_parse(const struct event *e, const char *prefix, struct vm_next *d);
+bool vm_shares_disk(const struct vm *vm, const char *path);
 /* Whether the VM shares the disk now, or will after a pending edit. */
 bool vm_will_share(const struct vm *vm, const char *path);
 /* Whether a VM outside this VM's guest cluster may be running on one of its shared disks. `why` may be
  * NULL. */
-bool shared_is_taken(const struct state *s, const struct vm *vm, char *why);
+bool shared_disk_has_conflict(const struct state *s, const struct vm *vm, char *why);
 /* Whether the rule requires these two of its VMs to be on different nodes at all times (G2). */
 bool rule_separates(const struct rule *r, const struct vm *vm, const struct vm *other);
 /* These reject commands that would let unrelated VMs run on one disk, or use one LUN for both guest
@@ -79,7 +79,7 @@ bool app_check_passed_here(const struct vm *vm);
 /* Returns a fault of the VM's node that explains a failed check (a static string), or NULL. */
 const char *app_check_host_fault(const struct state *s, const struct vm *vm);
 /* Returns why a failed check causes no action (a static string), or NULL if on_check_failed applies. */
-const char *app_check_excuse(const struct state *s, const struct vm *vm);
+const char *app_check_why_no_action(const struct state *s, const struct vm *vm);
 void app_checks_decide(struct decide *d);
 /* Validates and records an EV_OP_BEGIN with EVF_CHECK. Returns 0, or rejects the event. */
 int app_check_begins(struct apply *a, struct vm *vm);
@@ -94,8 +94,8 @@ bool uplink_is_lost(const struct node *n, const char *network);
 /* Returns the first of the VM's networks that has no uplink on the node, or NULL. */
 const char *vm_lost_network(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns the nodes where one of the VM's networks has no uplink. */
-node_set vm_without_uplink(const struct decide *d, const struct vm *vm);
-bool vm_follows_network(const struct state *s, const struct vm *vm);
+node_set vm_nodes_without_uplink(const struct decide *d, const struct vm *vm);
+bool vm_moves_on_network_loss(const struct state *s, const struct vm *vm);
 void uplinks_decide(struct decide *d);
 
 #endif

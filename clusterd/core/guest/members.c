@@ -14,7 +14,7 @@
 
 #define RETRY_MS 600000 /* delay before a failed spreading migration is retried */
 
-const struct rule *member_rule(const struct vm *vm)
+const struct rule *vm_guests_rule(const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->rules; i++) {
         if (vm->rule[i]->kind == RULE_GUESTS) {
@@ -27,7 +27,7 @@ const struct rule *member_rule(const struct vm *vm)
 /* ---- placement ---- */
 
 /* Returns the nodes whose entry in `count` is at most `most`. */
-static node_set with_at_most(const unsigned count[NODES_MAX + 1], unsigned most)
+static node_set nodes_with_at_most(const unsigned count[NODES_MAX + 1], unsigned most)
 {
     node_set set = 0;
 
@@ -39,9 +39,9 @@ static node_set with_at_most(const unsigned count[NODES_MAX + 1], unsigned most)
 
 /* Counts the other members of the VM's guest cluster on each node. Returns false if the VM is not a
  * member. */
-static bool count_others(const struct vm *vm, unsigned count[NODES_MAX + 1])
+static bool count_other_members(const struct vm *vm, unsigned count[NODES_MAX + 1])
 {
-    const struct rule *r = member_rule(vm);
+    const struct rule *r = vm_guests_rule(vm);
 
     for (uint32_t id = 0; r != NULL && id <= NODES_MAX; id++) {
         count[id] = 0;
@@ -60,24 +60,24 @@ static bool count_others(const struct vm *vm, unsigned count[NODES_MAX + 1])
     return r != NULL;
 }
 
-node_set member_emptiest(const struct vm *vm, node_set nodes)
+node_set member_least_crowded_nodes(const struct vm *vm, node_set nodes)
 {
     unsigned count[NODES_MAX + 1], least = RULE_VMS_MAX;
 
-    if (!count_others(vm, count)) {
+    if (!count_other_members(vm, count)) {
         return nodes;
     }
     for (node_set left = nodes; left != 0; left &= left - 1) {
         least = count[node_set_first(left)] < least ? count[node_set_first(left)] : least;
     }
-    return nodes & with_at_most(count, least);
+    return nodes & nodes_with_at_most(count, least);
 }
 
-node_set member_no_fuller(const struct vm *vm, uint32_t node)
+node_set member_no_more_crowded_nodes(const struct vm *vm, uint32_t node)
 {
     unsigned count[NODES_MAX + 1];
 
-    return count_others(vm, count) ? with_at_most(count, count[node]) : ~(node_set)0;
+    return count_other_members(vm, count) ? nodes_with_at_most(count, count[node]) : ~(node_set)0;
 }
 
 static bool spread_member(struct decide *d, const struct rule *r, const struct vm *vm)
@@ -88,10 +88,10 @@ static bool spread_member(struct decide *d, const struct rule *r, const struct v
     char why[TEXT_SIZE], text[TEXT_SIZE];
     bool soon = false;
 
-    if (!count_others(vm, count) || count[from] == 0 || !decide_ready(d, from)) {
+    if (!count_other_members(vm, count) || count[from] == 0 || !decide_ready(d, from)) {
         return false;
     }
-    p.avoid = ~with_at_most(count, count[from] - 1) | d->unsteady | vm_without_uplink(d, vm);
+    p.avoid = ~nodes_with_at_most(count, count[from] - 1) | d->unsteady | vm_nodes_without_uplink(d, vm);
     to = (d->open & ~p.avoid) != 0 ? place_choose(d, vm, &p, &soon, why) : 0;
     if (to == 0) {
         return false;
@@ -103,7 +103,7 @@ static bool spread_member(struct decide *d, const struct rule *r, const struct v
     return true;
 }
 
-static bool is_idle(const struct rule *r)
+static bool members_are_idle(const struct rule *r)
 {
     for (unsigned i = 0; i < r->vms; i++) {
         if (r->vm[i]->op != 0 || r->vm[i]->turn.index != 0) {
@@ -117,7 +117,7 @@ void members_spread(struct decide *d)
 {
     for (unsigned i = 0; i < d->s->rules; i++) {
         const struct rule *r = d->s->rule[i];
-        bool done = r->kind != RULE_GUESTS || !is_idle(r);
+        bool done = r->kind != RULE_GUESTS || !members_are_idle(r);
 
         for (unsigned k = 0; k < r->vms && !done; k++) {
             const struct vm *vm = r->vm[k];
@@ -147,9 +147,9 @@ static bool always_arrives_paused(const struct state *s, const struct vm *vm)
     return vm->shared != 0 || vm_device(s, vm) != NULL;
 }
 
-const char *member_obstacle(const struct state *s, const struct vm *vm)
+const char *member_live_obstacle(const struct state *s, const struct vm *vm)
 {
-    const struct rule *r = member_rule(vm);
+    const struct rule *r = vm_guests_rule(vm);
 
     if (r != NULL && vm_exclusive(s, vm) != NULL) {
         return "the VM is in a guest cluster, and would stay paused until its exclusive volume has followed";
@@ -163,7 +163,7 @@ const char *member_obstacle(const struct state *s, const struct vm *vm)
 
 bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
-    const struct rule *r = member_rule(vm);
+    const struct rule *r = vm_guests_rule(vm);
 
     if (r == NULL || paused_arrival_ms(r) <= r->heartbeat_ms) {
         return false;
@@ -183,12 +183,12 @@ bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why
 
 bool member_must_run(const struct vm *vm)
 {
-    return member_rule(vm) != NULL && vm->claims != 0 && vm->claim[0].obs != OBS_PAUSED;
+    return vm_guests_rule(vm) != NULL && vm->claims != 0 && vm->claim[0].obs != OBS_PAUSED;
 }
 
 int member_check_live(struct apply *a, const struct vm *vm)
 {
-    const char *obstacle = member_obstacle(a->s, vm);
+    const char *obstacle = member_live_obstacle(a->s, vm);
     char why[TEXT_SIZE];
 
     if (obstacle == NULL || vm->claims == 0) {
@@ -208,7 +208,7 @@ int member_check_pause(struct apply *a, const struct vm *vm, const char *what)
     }
     (void)reject(a, RC_REFUSED,
                  "VM '%s' cannot be %s, because it would miss heartbeats of its guest cluster (rule %llu)",
-                 vm->name, what, (unsigned long long)member_rule(vm)->id);
+                 vm->name, what, (unsigned long long)vm_guests_rule(vm)->id);
     advise(a, "use live migration, or stop the member in order: clusterctl vm stop %s", vm->name);
     return RC_REFUSED;
 }

@@ -9,7 +9,7 @@
 
 #define DISK_BIT(i) (UINT64_C(1) << (i))
 
-static uint64_t bit_of(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
+static uint64_t disk_bit(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
 {
     for (unsigned i = 0; i < disks && i < DISKS_MAX; i++) {
         if (strcmp(disk[i], path) == 0) {
@@ -19,7 +19,7 @@ static uint64_t bit_of(char (*disk)[PATH_SIZE], unsigned disks, const char *path
     return 0;
 }
 
-void shared_read(const struct event *e, const char *prefix, struct vm_next *d)
+void shared_disks_parse(const struct event *e, const char *prefix, struct vm_next *d)
 {
     size_t len = strlen(prefix);
 
@@ -28,31 +28,32 @@ void shared_read(const struct event *e, const char *prefix, struct vm_next *d)
         const char *key = strncmp(e->kv[i].key, prefix, len) == 0 ? e->kv[i].key + len : "";
 
         if (strcmp(key, "shared") == 0) {
-            d->shared |= bit_of(d->disk, d->disks, e->kv[i].value);
+            d->shared |= disk_bit(d->disk, d->disks, e->kv[i].value);
         } else if (strcmp(key, "reserved") == 0) {
-            d->reserved |= bit_of(d->disk, d->disks, e->kv[i].value);
+            d->reserved |= disk_bit(d->disk, d->disks, e->kv[i].value);
         }
     }
 }
 
-bool vm_shares(const struct vm *vm, const char *path)
+bool vm_shares_disk(const struct vm *vm, const char *path)
 {
-    return vm->shared != 0 && (vm->shared & bit_of(vm->disk, vm->disks, path)) != 0;
+    return vm->shared != 0 && (vm->shared & disk_bit(vm->disk, vm->disks, path)) != 0;
 }
 
 bool vm_will_share(const struct vm *vm, const char *path)
 {
     const struct vm_next *next = vm->next;
 
-    return vm_shares(vm, path) ||
-           (next != NULL && (next->shared & bit_of(next->disk, next->disks, path)) != 0);
+    return vm_shares_disk(vm, path) ||
+           (next != NULL && (next->shared & disk_bit(next->disk, next->disks, path)) != 0);
 }
 
 /* ---- conflicts between VMs ---- */
 
 /* Returns the first of the disks selected by the bit mask `which` that `vm` also shares, now or after an
  * edit. Returns NULL if there is none. */
-static const char *in_common(char (*disk)[PATH_SIZE], unsigned disks, uint64_t which, const struct vm *vm)
+static const char *first_common_disk(char (*disk)[PATH_SIZE], unsigned disks, uint64_t which,
+                                     const struct vm *vm)
 {
     for (unsigned i = 0; i < disks; i++) {
         if ((which & DISK_BIT(i)) != 0 && vm_will_share(vm, disk[i])) {
@@ -67,37 +68,39 @@ static bool is_active(const struct vm *vm)
     return vm->claims != 0 || vm->wanted == WANT_RUNNING;
 }
 
-struct rival {
+struct disk_conflict {
     const struct vm *vm; /* NULL: no conflict */
     const char *disk;
 };
 
 /* Finds a VM outside the guest cluster of `vm` that may be running on one of these shared disks. With
  * `soon`, also finds a VM that should be running. */
-static struct rival find_rival(const struct state *s, const struct vm *vm, char (*disk)[PATH_SIZE],
-                               unsigned disks, uint64_t shared, bool soon)
+static struct disk_conflict find_disk_conflict(const struct state *s, const struct vm *vm,
+                                               char (*disk)[PATH_SIZE], unsigned disks, uint64_t shared,
+                                               bool soon)
 {
     unsigned n = 0;
     struct vm *const *sharing = shared != 0 ? state_subset(s, VMS_SHARING, &n) : NULL;
 
     for (unsigned i = 0; i < n; i++) {
         const struct vm *other = sharing[i];
-        bool fellow = other == vm || (member_rule(vm) != NULL && member_rule(vm) == member_rule(other));
+        bool fellow =
+            other == vm || (vm_guests_rule(vm) != NULL && vm_guests_rule(vm) == vm_guests_rule(other));
         const char *path = !fellow && (soon ? is_active(other) : other->claims != 0)
-                               ? in_common(disk, disks, shared, other)
+                               ? first_common_disk(disk, disks, shared, other)
                                : NULL;
 
         if (path != NULL) {
-            return (struct rival){other, path};
+            return (struct disk_conflict){other, path};
         }
     }
-    return (struct rival){NULL, NULL};
+    return (struct disk_conflict){NULL, NULL};
 }
 
 /* Enforces S8 for shared disks. */
-bool shared_is_taken(const struct state *s, const struct vm *vm, char *why)
+bool shared_disk_has_conflict(const struct state *s, const struct vm *vm, char *why)
 {
-    struct rival r = find_rival(s, vm, vm->disk, vm->disks, vm->shared, false);
+    struct disk_conflict r = find_disk_conflict(s, vm, vm->disk, vm->disks, vm->shared, false);
 
     if (r.vm != NULL && why != NULL) {
         text_format(why, TEXT_SIZE,
@@ -113,13 +116,13 @@ bool rule_separates(const struct rule *r, const struct vm *vm, const struct vm *
         return r->kind == RULE_APART && other != vm;
     }
     /* SCSI reservations identify only the host, so two VMs that reserve one LUN need different hosts (G2). */
-    return in_common(vm->disk, vm->disks, vm->reserved, other) != NULL ||
-           in_common(other->disk, other->disks, other->reserved, vm) != NULL;
+    return first_common_disk(vm->disk, vm->disks, vm->reserved, other) != NULL ||
+           first_common_disk(other->disk, other->disks, other->reserved, vm) != NULL;
 }
 
 /* ---- commands ---- */
 
-static int refuse_rival(struct apply *a, const struct vm *vm, struct rival r)
+static int refuse_disk_conflict(struct apply *a, const struct vm *vm, struct disk_conflict r)
 {
     if (r.vm == NULL) {
         return 0;
@@ -135,7 +138,7 @@ static int refuse_rival(struct apply *a, const struct vm *vm, struct rival r)
 
 int shared_check_start(struct apply *a, const struct vm *vm)
 {
-    return refuse_rival(a, vm, find_rival(a->s, vm, vm->disk, vm->disks, vm->shared, true));
+    return refuse_disk_conflict(a, vm, find_disk_conflict(a->s, vm, vm->disk, vm->disks, vm->shared, true));
 }
 
 /* Rejects a LUN that both the guests and fence device f use, because the guests' reservations would
@@ -157,14 +160,14 @@ static int check_lun(struct apply *a, const char *vm, char (*disk)[PATH_SIZE], u
 }
 
 /* Checks the new definition of an active VM, which would get the shared disks immediately. */
-static int check_running(struct apply *a, const struct vm *vm, const struct vm_next *d)
+static int check_active_vm_edit(struct apply *a, const struct vm *vm, const struct vm_next *d)
 {
-    const struct rule *r = member_rule(vm);
+    const struct rule *r = vm_guests_rule(vm);
 
     for (unsigned i = 0; r != NULL && i < r->vms; i++) {
         const struct vm *other = r->vm[i];
         const char *lun = other != vm && (other->reserved_on & vm->reserved_on) != 0
-                              ? in_common(d->disk, d->disks, d->reserved, other)
+                              ? first_common_disk(d->disk, d->disks, d->reserved, other)
                               : NULL;
 
         if (lun != NULL) {
@@ -175,7 +178,7 @@ static int check_running(struct apply *a, const struct vm *vm, const struct vm_n
             return RC_REFUSED;
         }
     }
-    return refuse_rival(a, vm, find_rival(a->s, vm, d->disk, d->disks, d->shared, true));
+    return refuse_disk_conflict(a, vm, find_disk_conflict(a->s, vm, d->disk, d->disks, d->shared, true));
 }
 
 int shared_check_definition(struct apply *a, const struct vm *vm, const struct vm_next *d)
@@ -185,7 +188,7 @@ int shared_check_definition(struct apply *a, const struct vm *vm, const struct v
             return a->out->rc;
         }
     }
-    return vm != NULL && d->shared != 0 && is_active(vm) ? check_running(a, vm, d) : 0;
+    return vm != NULL && d->shared != 0 && is_active(vm) ? check_active_vm_edit(a, vm, d) : 0;
 }
 
 int shared_check_fence(struct apply *a, const struct fence_device *f)
@@ -212,12 +215,13 @@ int shared_check_rule_removal(struct apply *a, const struct rule *r)
 
         for (unsigned k = 0; k < r->vms && is_active(vm); k++) {
             const struct vm *other = r->vm[k];
-            const char *disk = other != vm && is_active(other) && vm->next != NULL
-                                   ? in_common(vm->next->disk, vm->next->disks, vm->next->shared, other)
-                                   : NULL;
+            const char *disk =
+                other != vm && is_active(other) && vm->next != NULL
+                    ? first_common_disk(vm->next->disk, vm->next->disks, vm->next->shared, other)
+                    : NULL;
 
             if (disk == NULL && other != vm && is_active(other)) {
-                disk = in_common(vm->disk, vm->disks, vm->shared, other);
+                disk = first_common_disk(vm->disk, vm->disks, vm->shared, other);
             }
             if (disk != NULL) {
                 (void)reject(a, RC_REFUSED,

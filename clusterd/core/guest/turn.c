@@ -13,9 +13,9 @@
 #define REST_MAX_MS     60000
 #define OVERDUE_MS      240000
 
-void turn_take(const struct apply *a, struct vm *vm)
+void member_take_turn(const struct apply *a, struct vm *vm)
 {
-    if (member_rule(vm) != NULL) {
+    if (vm_guests_rule(vm) != NULL) {
         vm->turn = (struct vm_turn){.index = a->index,
                                     .awaits_agent = vm->turn.awaits_agent || vm->guest != GUEST_UNKNOWN,
                                     .awaits_check = vm->turn.awaits_check || vm->check.passed_at != 0};
@@ -35,7 +35,7 @@ static bool awaits_check(const struct vm *vm)
 
 /* Returns why the other members must still wait for this VM (a static string). Returns NULL if the VM is
  * responsive, or an operator has stopped it. */
-static const char *unresponsive(const struct vm *vm)
+static const char *why_unresponsive(const struct vm *vm)
 {
     if (vm->claims == 0 && vm->wanted != WANT_RUNNING) {
         return NULL;
@@ -46,9 +46,9 @@ static const char *unresponsive(const struct vm *vm)
                                                               : NULL;
 }
 
-static uint32_t rest_ms(const struct vm *vm)
+static uint32_t settle_time_ms(const struct vm *vm)
 {
-    const struct rule *r = member_rule(vm);
+    const struct rule *r = vm_guests_rule(vm);
     uint32_t ms = r != NULL ? REST_HEARTBEATS * r->heartbeat_ms : 0;
 
     return ms < REST_MIN_MS ? REST_MIN_MS : ms > REST_MAX_MS ? REST_MAX_MS : ms;
@@ -58,14 +58,14 @@ static uint32_t rest_ms(const struct vm *vm)
 
 /* Fills in the VM's timer, and returns false if none is needed. The timer's number changes with each
  * change of the VM's status, which restarts the timer. */
-static bool timer_of(const struct vm *vm, struct deadline *out)
+static bool turn_timer(const struct vm *vm, struct deadline *out)
 {
-    bool rests = unresponsive(vm) == NULL;
+    bool rests = why_unresponsive(vm) == NULL;
     uint64_t since = vm->guest_at > vm->check.index ? vm->guest_at : vm->check.index;
 
     since = since > vm->changed ? since : vm->changed;
     *out = (struct deadline){DL_TURN, name_hash(vm->name), rests ? 2 * since : 2 * vm->turn.index + 1,
-                             rests ? rest_ms(vm) : OVERDUE_MS};
+                             rests ? settle_time_ms(vm) : OVERDUE_MS};
     return vm->turn.index != 0 && (rests ? vm->job == 0 : !vm->turn.overdue && vm->job != vm->turn.index);
 }
 
@@ -73,7 +73,7 @@ void turn_deadlines(const struct vm *vm, void (*cb)(void *ctx, const struct dead
 {
     struct deadline timer;
 
-    if (vm->turn.index != 0 && timer_of(vm, &timer)) {
+    if (vm->turn.index != 0 && turn_timer(vm, &timer)) {
         cb(ctx, &timer);
     }
 }
@@ -87,8 +87,8 @@ int deadline_turn(struct apply *a)
     for (unsigned i = 0; i < n; i++) {
         struct vm *vm = timed[i];
 
-        if (timer_of(vm, &timer) && timer.id == a->e->id && timer.n == a->e->index) {
-            if (unresponsive(vm) == NULL) {
+        if (turn_timer(vm, &timer) && timer.id == a->e->id && timer.n == a->e->index) {
+            if (why_unresponsive(vm) == NULL) {
                 vm->turn = (struct vm_turn){.index = 0};
             } else {
                 vm->turn.overdue = true;
@@ -103,7 +103,7 @@ int deadline_turn(struct apply *a)
 
 const struct vm *turn_delays_reset(const struct vm *vm)
 {
-    const struct rule *r = member_rule(vm);
+    const struct rule *r = vm_guests_rule(vm);
 
     for (unsigned i = 0; r != NULL && i < r->vms; i++) {
         if (r->vm[i] != vm && r->vm[i]->turn.index != 0 && !r->vm[i]->turn.overdue) {
@@ -114,7 +114,7 @@ const struct vm *turn_delays_reset(const struct vm *vm)
 }
 
 /* Returns the other member that holds the turn, or takes it in this round of decisions, or NULL. */
-static const struct vm *holder(const struct decide *d, const struct rule *r, const struct vm *vm)
+static const struct vm *turn_holder(const struct decide *d, const struct rule *r, const struct vm *vm)
 {
     for (unsigned i = 0; i < r->vms; i++) {
         if (r->vm[i] != vm && r->vm[i]->turn.index != 0) {
@@ -127,7 +127,7 @@ static const struct vm *holder(const struct decide *d, const struct rule *r, con
                                        : e->kind == EV_OP_BEGIN && e->num == OP_RESET;
         const struct vm *other = takes ? state_vm(d->s, e->subject) : NULL;
 
-        if (other != NULL && other != vm && member_rule(other) == r) {
+        if (other != NULL && other != vm && vm_guests_rule(other) == r) {
             return other;
         }
     }
@@ -136,7 +136,7 @@ static const struct vm *holder(const struct decide *d, const struct rule *r, con
 
 bool turn_lets_migrate(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    const struct rule *r = member_rule(vm);
+    const struct rule *r = vm_guests_rule(vm);
     const struct vm *other;
     const char *state;
     char why[TEXT_SIZE];
@@ -146,11 +146,11 @@ bool turn_lets_migrate(struct decide *d, const struct vm *vm, const struct op *o
     if (r == NULL || d->s->shows_all || (o->flags & EVF_LOSS) != 0 || vm_exclusive(d->s, vm) != NULL) {
         return true;
     }
-    other = holder(d, r, vm);
+    other = turn_holder(d, r, vm);
     if (other == NULL) {
         return true;
     }
-    state = unresponsive(other);
+    state = why_unresponsive(other);
     if (other->turn.overdue && state != NULL) {
         text_format(why, sizeof why,
                     "guest cluster member '%s' %s since it was migrated or reset; repair or stop that VM, or "
@@ -161,7 +161,7 @@ bool turn_lets_migrate(struct decide *d, const struct vm *vm, const struct op *o
         decide_note(d,
                     "guest cluster member '%s' must first be responsive for %s after its migration or reset "
                     "(rule %llu)",
-                    other->name, duration_text(rest_ms(other)).text, (unsigned long long)r->id);
+                    other->name, duration_text(settle_time_ms(other)).text, (unsigned long long)r->id);
     }
     return false;
 }

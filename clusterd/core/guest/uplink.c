@@ -59,7 +59,7 @@ const char *vm_lost_network(const struct state *s, const struct vm *vm, uint32_t
     return NULL;
 }
 
-node_set vm_without_uplink(const struct decide *d, const struct vm *vm)
+node_set vm_nodes_without_uplink(const struct decide *d, const struct vm *vm)
 {
     node_set set = 0;
 
@@ -69,7 +69,7 @@ node_set vm_without_uplink(const struct decide *d, const struct vm *vm)
     return set;
 }
 
-bool vm_follows_network(const struct state *s, const struct vm *vm)
+bool vm_moves_on_network_loss(const struct state *s, const struct vm *vm)
 {
     return vm->set.network_loss == VM_LOSS_DEFAULT ? s->opt.network_loss == LOSS_MOVE
                                                    : vm->set.network_loss == VM_LOSS_MOVE;
@@ -77,7 +77,7 @@ bool vm_follows_network(const struct state *s, const struct vm *vm)
 
 /* Returns the nodes whose uplinks changed within network_loss_ms. Decisions wait that long, because the
  * nodes report the failure or recovery of a switch at different times. */
-static node_set recently_changed(const struct decide *d)
+static node_set uplinks_recently_changed(const struct decide *d)
 {
     node_set set = 0;
 
@@ -89,9 +89,10 @@ static node_set recently_changed(const struct decide *d)
     return set;
 }
 
-static void leave(struct decide *d, const struct vm *vm, const struct node *n)
+static void migrate_to_working_uplink(struct decide *d, const struct vm *vm, const struct node *n)
 {
-    const struct place p = {.avoid = vm_without_uplink(d, vm) | recently_changed(d), .need_room = true};
+    const struct place p = {.avoid = vm_nodes_without_uplink(d, vm) | uplinks_recently_changed(d),
+                            .need_room = true};
     char why[TEXT_SIZE], text[TEXT_SIZE], name[TEXT_SIZE];
     bool soon = false;
     uint32_t to = (d->open & ~p.avoid) != 0 ? place_choose(d, vm, &p, &soon, why) : 0;
@@ -112,15 +113,16 @@ void uplinks_decide(struct decide *d)
         unsigned count;
         struct vm *const *on = state_on(d->s, n->id, &count);
 
-        if (!decide_ready(d, n->id) || (recently_changed(d) & NODE_BIT(n->id)) != 0) {
+        if (!decide_ready(d, n->id) || (uplinks_recently_changed(d) & NODE_BIT(n->id)) != 0) {
             continue;
         }
         for (unsigned i = 0; i < count; i++) {
             const struct vm *vm = on[i];
 
-            if (vm_follows_network(d->s, vm) && optimize_can_move(d, vm) && vm->claim[0].node == n->id &&
-                vm_lost_network(d->s, vm, n->id) != NULL && !optimize_is_recent(d, vm->moved_ms, RETRY_MS)) {
-                leave(d, vm, n);
+            if (vm_moves_on_network_loss(d->s, vm) && optimize_can_move(d, vm) &&
+                vm->claim[0].node == n->id && vm_lost_network(d->s, vm, n->id) != NULL &&
+                !optimize_is_recent(d, vm->moved_ms, RETRY_MS)) {
+                migrate_to_working_uplink(d, vm, n);
             }
         }
     }

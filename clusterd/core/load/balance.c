@@ -48,7 +48,7 @@ static const struct node_load *load_of(const struct decide *d, uint32_t node)
 
 /* Returns how long the node has been short of the resource, or 0 if that is less than balance_window_ms.
  * For an operator's request, any shortage counts as a full window. */
-static uint64_t short_for_ms(const struct search *se, uint32_t node, enum shortage of)
+static uint64_t shortage_duration_ms(const struct search *se, uint32_t node, enum shortage of)
 {
     const struct node_load *n = load_of(&se->d, node);
     uint64_t window = se->d.s->opt.balance_window_ms, ms;
@@ -62,7 +62,7 @@ static uint64_t short_for_ms(const struct search *se, uint32_t node, enum shorta
 
 /* Returns how many vCPUs wait for the resource, in thousandths. A memory stall is assumed to block all
  * busy vCPUs. */
-static float waiting(const struct load *l, enum shortage of)
+static float waiting_vcpus(const struct load *l, enum shortage of)
 {
     float busy = l->of[LOAD_CPU] > ONE_CPU ? l->of[LOAD_CPU] : ONE_CPU;
 
@@ -71,16 +71,16 @@ static float waiting(const struct load *l, enum shortage of)
                                   : 0;
 }
 
-static uint32_t waiting_on(const struct decide *d, uint32_t node)
+static uint32_t waiting_vcpus_on(const struct decide *d, uint32_t node)
 {
     const struct load *last = &load_of(d, node)->series.last;
-    float sum = waiting(last, SHORT_OF_CPU) + waiting(last, SHORT_OF_MEMORY);
+    float sum = waiting_vcpus(last, SHORT_OF_CPU) + waiting_vcpus(last, SHORT_OF_MEMORY);
 
     return (uint32_t)(sum < WAITING_MAX ? sum : WAITING_MAX);
 }
 
 /* Whether the node's last load sample covers exactly the VMs that the node has now. */
-static bool is_settled(const struct decide *d, uint32_t node)
+static bool sample_is_current(const struct decide *d, uint32_t node)
 {
     const struct node_load *load = load_of(d, node);
     unsigned n;
@@ -93,13 +93,13 @@ static bool is_settled(const struct decide *d, uint32_t node)
     return load != NULL && load->steady && load->vms == keys;
 }
 
-static bool is_within(const struct decide *d, int64_t since_ms, unsigned windows)
+static bool is_within_windows(const struct decide *d, int64_t since_ms, unsigned windows)
 {
     return optimize_is_recent(d, since_ms, (int64_t)windows * d->s->opt.balance_window_ms);
 }
 
-/* Returns the nodes that cannot take part in a balancing migration now. is_settled() reads all VMs of a
- * node, so it is called only for the sources here, and for a target once that is chosen. */
+/* Returns the nodes that cannot take part in a balancing migration now. sample_is_current() reads all VMs of
+ * a node, so it is called only for the sources here, and for a target once that is chosen. */
 static node_set busy_nodes(const struct decide *d, node_set sources)
 {
     node_set set = ~d->open;
@@ -114,8 +114,10 @@ static node_set busy_nodes(const struct decide *d, node_set sources)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node_balance *b = &d->s->node[id].balance;
 
-        set |= b->to != 0 ? NODE_BIT(id) | NODE_BIT(b->to) : is_within(d, b->failed_ms, 1) ? NODE_BIT(id) : 0;
-        if (load_of(d, id) == NULL || ((sources & ~set & NODE_BIT(id)) != 0 && !is_settled(d, id))) {
+        set |= b->to != 0                              ? NODE_BIT(id) | NODE_BIT(b->to)
+               : is_within_windows(d, b->failed_ms, 1) ? NODE_BIT(id)
+                                                       : 0;
+        if (load_of(d, id) == NULL || ((sources & ~set & NODE_BIT(id)) != 0 && !sample_is_current(d, id))) {
             set |= NODE_BIT(id);
         }
     }
@@ -130,16 +132,16 @@ static bool estimate_migration(const struct state *s, struct candidate *c)
     const struct vm *vm = c->vm;
     const struct pace *pace = &state_measured(s, vm->claim[0].node)->pace;
     uint64_t kib = vm->pace.kib != 0 ? vm->pace.kib : vm->memory_mib * 1024, ms;
-    struct exit_line line;
+    struct exit_capacity capacity;
 
-    pace_line(pace, &line);
-    if (vm->pace.dirty_kib_s >= line.kib_s) {
+    pace_get_bandwidth(pace, &capacity);
+    if (vm->pace.dirty_kib_s >= capacity.kib_s) {
         return false;
     }
-    ms = kib * 1000 / (line.kib_s - vm->pace.dirty_kib_s) +
+    ms = kib * 1000 / (capacity.kib_s - vm->pace.dirty_kib_s) +
          (pace->begin_ms != 0 ? pace->begin_ms : GUESS_BEGIN_MS);
     c->takes_ms = (uint32_t)ms;
-    c->still_ms = vm->pace.still_ms != 0 ? vm->pace.still_ms : GUESS_STILL_MS;
+    c->still_ms = vm->pace.still_ms != 0 ? vm->pace.still_ms : GUESS_DOWNTIME_MS;
     return ms < vm->set.migrate_timeout_ms;
 }
 
@@ -147,7 +149,7 @@ static bool estimate_migration(const struct state *s, struct candidate *c)
  * earlier migration, and the average, which ignores spikes. */
 static uint32_t gain_of(const struct load_series *node, const struct candidate *c)
 {
-    float last = waiting(&node->last, c->of), usual = waiting(&node->window, c->of);
+    float last = waiting_vcpus(&node->last, c->of), usual = waiting_vcpus(&node->window, c->of);
     float all = last < usual ? last : usual, freed = (float)c->vm->memory_mib;
     float part = c->of == SHORT_OF_CPU ? (float)c->demand : all * freed / node->last.of[LOAD_SWAP];
 
@@ -165,9 +167,9 @@ static double headroom_of(const struct decide *d, const struct candidate *c)
     return (freed < most ? freed : most) / ONE_CPU;
 }
 
-static void consider(struct search *se, const struct vm *vm, enum shortage of)
+static void consider_candidate(struct search *se, const struct vm *vm, enum shortage of)
 {
-    uint64_t horizon_ms = short_for_ms(se, vm->claim[0].node, of);
+    uint64_t horizon_ms = shortage_duration_ms(se, vm->claim[0].node, of);
     struct candidate c = {.vm = vm, .of = of, .demand = load_demand(se->d.w->loads, vm)};
     double gain, cost;
 
@@ -187,7 +189,7 @@ static void consider(struct search *se, const struct vm *vm, enum shortage of)
 
 /* Returns the largest CPU demand that any node could take, so that VMs which fit nowhere are skipped
  * early. */
-static uint64_t largest_gap(const struct search *se)
+static uint64_t largest_free_cpu(const struct search *se)
 {
     uint64_t most = 0;
 
@@ -201,7 +203,7 @@ static uint64_t largest_gap(const struct search *se)
     return most;
 }
 
-static int by_worth(const void *a, const void *b)
+static int compare_by_worth(const void *a, const void *b)
 {
     const struct candidate *x = a, *y = b;
 
@@ -210,22 +212,24 @@ static int by_worth(const void *a, const void *b)
 
 static void find_candidates(struct search *se)
 {
-    uint64_t gap = largest_gap(se);
+    uint64_t gap = largest_free_cpu(se);
 
     for (node_set left = se->suffering & ~se->busy; left != 0; left &= left - 1) {
         uint32_t node = node_set_first(left);
-        enum shortage of = short_for_ms(se, node, SHORT_OF_MEMORY) != 0 ? SHORT_OF_MEMORY : SHORT_OF_CPU;
+        enum shortage of =
+            shortage_duration_ms(se, node, SHORT_OF_MEMORY) != 0 ? SHORT_OF_MEMORY : SHORT_OF_CPU;
         unsigned n;
         struct vm *const *on = state_on(se->d.s, node, &n);
 
         for (unsigned i = 0; i < n; i++) {
             if (vm_claim(on[i], node) != NULL && load_demand(se->d.w->loads, on[i]) <= gap &&
-                !is_within(&se->d, on[i]->moved_ms, LONG_WINDOWS) && optimize_may_move(&se->d, on[i])) {
-                consider(se, on[i], of);
+                !is_within_windows(&se->d, on[i]->moved_ms, LONG_WINDOWS) &&
+                optimize_may_move(&se->d, on[i])) {
+                consider_candidate(se, on[i], of);
             }
         }
     }
-    qsort(se->candidate, se->candidates, sizeof *se->candidate, by_worth);
+    qsort(se->candidate, se->candidates, sizeof *se->candidate, compare_by_worth);
 }
 
 /* ---- choosing the target ---- */
@@ -251,7 +255,7 @@ static uint32_t find_target(const struct search *se, const struct candidate *c)
     uint32_t from = c->vm->claim[0].node, source_percent = rating_of(&se->d, c->vm, from).cpu_percent;
     node_set preferred = place_preferred(c->vm), nodes = 0;
     node_set allowed = ~(se->busy | se->d.unsteady | se->d.live_closed | NODE_BIT(from)) &
-                       optimize_no_worse(&se->d, c->vm) &
+                       optimize_acceptable_nodes(&se->d, c->vm) &
                        ((preferred & NODE_BIT(from)) != 0 ? preferred : ~(node_set)0);
     char why[TEXT_SIZE];
     bool soon = false;
@@ -282,11 +286,11 @@ static bool keeps_failover_capacity(const struct decide *d, const struct vm *vm,
 
 /* ---- the advice ---- */
 
-static void say_shortage(const struct search *se, uint32_t node, char out[TEXT_SIZE])
+static void describe_shortage(const struct search *se, uint32_t node, char out[TEXT_SIZE])
 {
     const struct load *l = &load_of(&se->d, node)->series.last;
 
-    if (short_for_ms(se, node, SHORT_OF_MEMORY) != 0) {
+    if (shortage_duration_ms(se, node, SHORT_OF_MEMORY) != 0) {
         text_format(out, TEXT_SIZE,
                     "node '%s' waits for memory %.0f %% of the time, and has swapped out %s of its VMs",
                     se->d.s->node[node].name, (double)l->of[LOAD_STALL] / 10,
@@ -301,12 +305,13 @@ static void say_shortage(const struct search *se, uint32_t node, char out[TEXT_S
 static void advise_migration(const struct search *se, const struct candidate *c, uint32_t to,
                              struct advice *out)
 {
-    uint32_t from = c->vm->claim[0].node, before = waiting_on(&se->d, from) + waiting_on(&se->d, to);
+    uint32_t from = c->vm->claim[0].node,
+             before = waiting_vcpus_on(&se->d, from) + waiting_vcpus_on(&se->d, to);
     char shortage[TEXT_SIZE];
 
     *out =
         (struct advice){ADVICE_MIGRATE, c->vm, from, to, before, before > c->gain ? before - c->gain : 0, ""};
-    say_shortage(se, from, shortage);
+    describe_shortage(se, from, shortage);
     text_format(out->why, sizeof out->why,
                 "%.140s; migrating '%s' to node '%s' should reduce the waiting vCPUs from %.2f to %.2f, and "
                 "take %s with %s of downtime",
@@ -316,7 +321,7 @@ static void advise_migration(const struct search *se, const struct candidate *c,
 }
 
 /* Fills `out` with the best migration and returns NULL, or returns why there is none. */
-static const char *choose(struct search *se, struct advice *out)
+static const char *choose_migration(struct search *se, struct advice *out)
 {
     unsigned checks = SPARE_CHECK_VMS / (se->d.s->vms + 1) + 1;
     const char *why = "no other node has the capacity for one of its VMs without breaking a rule";
@@ -326,14 +331,14 @@ static const char *choose(struct search *se, struct advice *out)
         return "the effect of the last migration or other change on the node is not measured yet";
     }
     find_candidates(se);
-    if (se->candidates == 0 && largest_gap(se) != 0) {
+    if (se->candidates == 0 && largest_free_cpu(se) != 0) {
         return "each of its VMs is exempt, moved recently, fits on no other node, or would gain less than "
                "its migration costs";
     }
     for (unsigned i = 0; i < se->candidates && i < CANDIDATES_MAX && checks > 0; i++) {
         uint32_t to = find_target(se, &se->candidate[i]);
 
-        while (to != 0 && !is_settled(&se->d, to)) {
+        while (to != 0 && !sample_is_current(&se->d, to)) {
             se->busy |= NODE_BIT(to);
             to = find_target(se, &se->candidate[i]);
         }
@@ -358,7 +363,8 @@ void balance_advise(const struct state *s, const struct world *w, bool on_reques
     *out = (struct advice){.kind = ADVICE_NONE};
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (s->node[id].id != 0 && s->node[id].state == NODE_ONLINE &&
-            (short_for_ms(&se, id, SHORT_OF_CPU) != 0 || short_for_ms(&se, id, SHORT_OF_MEMORY) != 0)) {
+            (shortage_duration_ms(&se, id, SHORT_OF_CPU) != 0 ||
+             shortage_duration_ms(&se, id, SHORT_OF_MEMORY) != 0)) {
             se.suffering |= NODE_BIT(id);
         }
     }
@@ -367,18 +373,18 @@ void balance_advise(const struct state *s, const struct world *w, bool on_reques
     }
     decide_init(&se.d, s, w, NULL);
     se.candidate = malloc((s->vms + 1) * sizeof *se.candidate);
-    why = se.candidate == NULL || se.d.rc != 0 ? "out of memory" : optimize_waits(s);
-    why = why != NULL ? why : choose(&se, out);
+    why = se.candidate == NULL || se.d.rc != 0 ? "out of memory" : optimize_why_suspended(s);
+    why = why != NULL ? why : choose_migration(&se, out);
     if (why != NULL) {
         out->node = node_set_first((se.suffering & ~se.busy) != 0 ? se.suffering & ~se.busy : se.suffering);
-        say_shortage(&se, out->node, shortage);
+        describe_shortage(&se, out->node, shortage);
         text_format(out->why, sizeof out->why, "%.200s, but no VM is migrated: %s", shortage, why);
     }
     free(se.candidate);
     decide_fini(&se.d);
 }
 
-int balance_fill(const struct advice *advice, struct event *e)
+int balance_fill_event(const struct advice *advice, struct event *e)
 {
     int rc = event_put(e, "mode", "live");
 
@@ -400,7 +406,7 @@ static void emit_result(struct decide *d, const struct node *n, bool measured)
             ? decide_emit(d, EV_BALANCE_RESULT,
                           "the waiting vCPUs on both nodes went from %.2f to %.2f; the estimate was %.2f",
                           (double)b->before / ONE_CPU,
-                          ((double)waiting_on(d, n->id) + waiting_on(d, b->to)) / ONE_CPU,
+                          ((double)waiting_vcpus_on(d, n->id) + waiting_vcpus_on(d, b->to)) / ONE_CPU,
                           (double)b->expected / ONE_CPU)
             : decide_emit(d, EV_BALANCE_RESULT,
                           "the gain is unknown, because one of the nodes changed or sent no load samples");
@@ -417,9 +423,10 @@ void balance_decide_result(struct decide *d)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = &d->s->node[id];
         bool ended = n->id != 0 && n->balance.ended_ms != 0;
-        bool measured = ended && n->balance.to != 0 && is_settled(d, id) && is_settled(d, n->balance.to);
+        bool measured =
+            ended && n->balance.to != 0 && sample_is_current(d, id) && sample_is_current(d, n->balance.to);
 
-        if (measured || (ended && !is_within(d, n->balance.ended_ms, 1))) {
+        if (measured || (ended && !is_within_windows(d, n->balance.ended_ms, 1))) {
             emit_result(d, n, measured);
         }
     }

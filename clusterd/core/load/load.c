@@ -54,7 +54,7 @@ static bool is_kept(const struct loads *l, const struct load_series *v)
 
 /* Drops old entries, and resizes the table to be at most a third full. On failure, returns false and
  * changes nothing. */
-static bool rebuild(struct loads *l)
+static bool rebuild_table(struct loads *l)
 {
     struct load_series *old = l->vm, *table;
     unsigned old_slots = l->slots, kept = 0, slots = 64;
@@ -97,7 +97,7 @@ void loads_fini(struct loads *l)
 
 /* ---- averages ---- */
 
-static void blend(struct load *average, const struct load *sample, float weight)
+static void blend_into_average(struct load *average, const struct load *sample, float weight)
 {
     for (unsigned f = 0; f < LOAD_FIGURES; f++) {
         average->of[f] += (sample->of[f] - average->of[f]) * weight;
@@ -122,7 +122,7 @@ static void add_to_day(struct load_day *day, uint64_t now_ms, const struct load 
     }
     day->step = step;
     day->samples[at] += day->samples[at] < UINT16_MAX;
-    blend(&day->mean[at], sample, 1.0f / (float)day->samples[at]);
+    blend_into_average(&day->mean[at], sample, 1.0f / (float)day->samples[at]);
 }
 
 static void add_to_series(const struct loads *l, const struct options *opt, struct load_series *series,
@@ -131,8 +131,8 @@ static void add_to_series(const struct loads *l, const struct options *opt, stru
     series->at_ms = l->now_ms;
     series->samples += series->samples < UINT32_MAX;
     series->last = *sample;
-    blend(&series->window, sample, weight_of(series, opt, 1));
-    blend(&series->long_term, sample, weight_of(series, opt, LONG_WINDOWS));
+    blend_into_average(&series->window, sample, weight_of(series, opt, 1));
+    blend_into_average(&series->long_term, sample, weight_of(series, opt, LONG_WINDOWS));
     if (series->day == NULL) {
         series->day = calloc(1, sizeof *series->day);
     }
@@ -141,7 +141,7 @@ static void add_to_series(const struct loads *l, const struct options *opt, stru
     }
 }
 
-static void note_shortage(const struct loads *l, const struct options *opt, uint64_t *since_ms, float share)
+static void track_shortage(const struct loads *l, const struct options *opt, uint64_t *since_ms, float share)
 {
     bool lasts = *since_ms != 0 && l->now_ms - *since_ms >= opt->balance_window_ms;
 
@@ -168,7 +168,7 @@ static struct load add_vms(struct loads *l, const struct options *opt, const str
             sum.of[f] += one.of[f];
         }
         *keys ^= key;
-        has_room = has_room && (2 * l->vms < l->slots || rebuild(l));
+        has_room = has_room && (2 * l->vms < l->slots || rebuild_table(l));
         series = l->slots != 0 ? slot_of(l, key) : NULL;
         if (series != NULL && (series->key != 0 || has_room)) {
             l->vms += series->key == 0;
@@ -201,10 +201,10 @@ void loads_add(struct loads *l, const struct state *s, uint32_t node, const stru
     n->steady = follows && keys == n->vms;
     n->vms = keys;
     weight = all.of[LOAD_CPU] >= SATURATED * ONE_CPU * (float)s->node[node].cpus ? SATURATED_WEIGHT : 1;
-    note_shortage(l, opt, &n->short_since_ms[SHORT_OF_CPU],
-                  ready < READY_MIN ? 0 : weight * ready / (vm_cpu + ready));
-    note_shortage(l, opt, &n->short_since_ms[SHORT_OF_MEMORY],
-                  all.of[LOAD_SWAP] > 0 ? all.of[LOAD_STALL] / 1000 : 0);
+    track_shortage(l, opt, &n->short_since_ms[SHORT_OF_CPU],
+                   ready < READY_MIN ? 0 : weight * ready / (vm_cpu + ready));
+    track_shortage(l, opt, &n->short_since_ms[SHORT_OF_MEMORY],
+                   all.of[LOAD_SWAP] > 0 ? all.of[LOAD_STALL] / 1000 : 0);
 }
 
 /* ---- queries ---- */

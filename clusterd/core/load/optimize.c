@@ -6,7 +6,7 @@
 #include "core/volume/lost_path.h"
 #include "core/placement/impl.h"
 
-const char *optimize_waits(const struct state *s)
+const char *optimize_why_suspended(const struct state *s)
 {
     if (s->disarm.index != 0) {
         return "high availability is paused";
@@ -29,7 +29,7 @@ const char *optimize_waits(const struct state *s)
 
 bool optimize_can_move(const struct decide *d, const struct vm *vm)
 {
-    if (member_obstacle(d->s, vm) != NULL) {
+    if (member_live_obstacle(d->s, vm) != NULL) {
         return false;
     }
     if (vm->set.migration != MIG_AUTO && vm->set.migration != MIG_LIVE) {
@@ -47,7 +47,7 @@ bool optimize_can_move(const struct decide *d, const struct vm *vm)
     if (place_has_rule(vm, RULE_TOGETHER) || (d->live_closed & NODE_BIT(vm->claim[0].node)) != 0) {
         return false;
     }
-    if (vm_exclusive(d->s, vm) != NULL || vm_is_last_copy(d->s, vm, NULL)) {
+    if (vm_exclusive(d->s, vm) != NULL || vm_holds_last_copy(d->s, vm, NULL)) {
         return false;
     }
     return vm_lost_volume(d->s, vm, vm->claim[0].node) == NULL;
@@ -58,9 +58,9 @@ bool optimize_may_move(const struct decide *d, const struct vm *vm)
     return vm->set.balance != 0 && optimize_can_move(d, vm);
 }
 
-node_set optimize_no_worse(const struct decide *d, const struct vm *vm)
+node_set optimize_acceptable_nodes(const struct decide *d, const struct vm *vm)
 {
-    return member_no_fuller(vm, vm->claim[0].node) & ~vm_without_uplink(d, vm);
+    return member_no_more_crowded_nodes(vm, vm->claim[0].node) & ~vm_nodes_without_uplink(d, vm);
 }
 
 /* If the wall clock was set back by more than span_ms, the time does not count as recent. */
@@ -76,7 +76,7 @@ uint32_t optimize_spare_nodes(const struct state *s)
     return s->opt.spare_nodes > 1 ? s->opt.spare_nodes : 1;
 }
 
-static void emit(struct decide *d, const struct advice *advice)
+static void emit_advice(struct decide *d, const struct advice *advice)
 {
     struct event *e = decide_emit(d, EV_OP_BEGIN, "%s", advice->why);
 
@@ -86,7 +86,7 @@ static void emit(struct decide *d, const struct advice *advice)
     e->node = advice->node;
     if (advice->kind == ADVICE_MIGRATE) {
         e->num = OP_LIVE;
-        d->rc = balance_fill(advice, e);
+        d->rc = balance_fill_event(advice, e);
     } else if (advice->kind == ADVICE_SLEEP) {
         e->num = OP_DRAIN;
         e->flags = EVF_SLEEP;
@@ -97,7 +97,7 @@ static void emit(struct decide *d, const struct advice *advice)
 
 /* Reacts to failed application checks, lost uplinks and crowded guest clusters, which take priority over
  * optimization. Decides only one kind per call, because two kinds might choose the same VM. */
-static int repair(const struct state *s, const struct world *w, struct decisions *out)
+static int decide_guest_repairs(const struct state *s, const struct world *w, struct decisions *out)
 {
     unsigned before = out->n;
     struct decide d;
@@ -107,7 +107,7 @@ static int repair(const struct state *s, const struct world *w, struct decisions
     if (out->n == before) {
         uplinks_decide(&d);
     }
-    if (out->n == before && optimize_waits(s) == NULL) {
+    if (out->n == before && optimize_why_suspended(s) == NULL) {
         members_spread(&d);
     }
     decide_fini(&d);
@@ -119,7 +119,7 @@ int core_optimize(const struct state *s, const struct world *w, struct decisions
     unsigned before = out->n;
     struct advice advice;
     struct decide d;
-    int rc = s->level >= GUESTS_LEVEL ? repair(s, w, out) : 0;
+    int rc = s->level >= GUESTS_LEVEL ? decide_guest_repairs(s, w, out) : 0;
 
     if (s->level < LOAD_LEVEL || rc != 0 || out->n > before) {
         return rc;
@@ -136,7 +136,7 @@ int core_optimize(const struct state *s, const struct world *w, struct decisions
         balance_decide_result(&d);
     }
     if (advice.kind != ADVICE_NONE && out->n == before) {
-        emit(&d, &advice);
+        emit_advice(&d, &advice);
     }
     decide_fini(&d);
     return d.rc;

@@ -30,14 +30,14 @@ struct advice {
 /* ---- optimize.c: shared helpers ---- */
 
 /* Returns why optimization is suspended (a static string), or NULL. */
-const char *optimize_waits(const struct state *s);
+const char *optimize_why_suspended(const struct state *s);
 /* Whether the cluster can live-migrate the VM without an operator's request. optimize_may_move() also
  * requires that the VM's `balance` setting allows it. */
 bool optimize_can_move(const struct decide *d, const struct vm *vm);
 bool optimize_may_move(const struct decide *d, const struct vm *vm);
 /* Returns the nodes where the running VM's networks work, and where it would not share a node with more
  * members of its guest cluster than now. */
-node_set optimize_no_worse(const struct decide *d, const struct vm *vm);
+node_set optimize_acceptable_nodes(const struct decide *d, const struct vm *vm);
 /* Whether the wall clock time since_ms is less than span_ms ago. False if since_ms is 0. */
 bool optimize_is_recent(const struct decide *d, int64_t since_ms, int64_t span_ms);
 /* How many node failures the cluster must survive. */
@@ -49,7 +49,7 @@ uint32_t optimize_spare_nodes(const struct state *s);
  * balance_window_ms. */
 void balance_advise(const struct state *s, const struct world *w, bool on_request, struct advice *out);
 /* Turns an EV_OP_BEGIN or EV_CMD_VM_MIGRATE into the advised migration. */
-int balance_fill(const struct advice *advice, struct event *e);
+int balance_fill_event(const struct advice *advice, struct event *e);
 /* Records what a finished migration has gained, once that is measured. */
 void balance_decide_result(struct decide *d);
 

@@ -14,18 +14,18 @@
 #define SLEEP_PERCENT 80
 #define CALM_WINDOWS  6 /* balance windows after a wake-up before any node may sleep */
 
-struct supply {
+struct resources {
     uint64_t cpu, mib;
 };
 
-static uint64_t cpu_of(const struct state *s, const struct node *n)
+static uint64_t usable_cpu(const struct state *s, const struct node *n)
 {
     return (uint64_t)(n->cpus > s->opt.cpu_reserve ? n->cpus - s->opt.cpu_reserve : 0) * ONE_CPU;
 }
 
 /* Sums a resource over `nodes`, assuming that the optimize_spare_nodes() largest of them have failed. */
-static uint64_t after_losses(const struct state *s, node_set nodes,
-                             uint64_t (*amount)(const struct state *s, const struct node *n))
+static uint64_t sum_after_failures(const struct state *s, node_set nodes,
+                                   uint64_t (*amount)(const struct state *s, const struct node *n))
 {
     uint64_t sum = 0;
 
@@ -46,9 +46,9 @@ static uint64_t after_losses(const struct state *s, node_set nodes,
 }
 
 /* Returns the CPU and memory needed by all VMs that should run, plus the hosts' own CPU use. */
-static struct supply needed(const struct decide *d)
+static struct resources required_resources(const struct decide *d)
 {
-    struct supply need = {0, 0};
+    struct resources need = {0, 0};
 
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
@@ -68,16 +68,17 @@ static struct supply needed(const struct decide *d)
 
 /* Names the resource that `nodes` would lack after the assumed failures, if at most `percent` of their
  * CPUs may be used. Returns NULL if they lack nothing. */
-static const char *lacks(const struct state *s, struct supply need, node_set nodes, unsigned percent)
+static const char *lacking_resource(const struct state *s, struct resources need, node_set nodes,
+                                    unsigned percent)
 {
-    return need.cpu * 100 > after_losses(s, nodes, cpu_of) * percent ? "CPU capacity"
-           : need.mib > after_losses(s, nodes, node_memory_mib)      ? "memory"
-                                                                     : NULL;
+    return need.cpu * 100 > sum_after_failures(s, nodes, usable_cpu) * percent ? "CPU capacity"
+           : need.mib > sum_after_failures(s, nodes, node_memory_mib)          ? "memory"
+                                                                               : NULL;
 }
 
 /* Simulates the failovers without these nodes, because the sums ignore rules, volumes and individual VM
  * sizes. */
-static bool survives(const struct decide *d, node_set without)
+static bool tolerates_failures(const struct decide *d, node_set without)
 {
     const struct spare_case what = {.without = without, .enough = optimize_spare_nodes(d->s)};
     struct spare sp;
@@ -85,7 +86,7 @@ static bool survives(const struct decide *d, node_set without)
     return core_spare_if(d->s, d->w, &what, &sp) == 0 && (sp.vms == 0 || sp.nodes >= what.enough);
 }
 
-static node_set nodes_in(const struct state *s, enum node_sleep sleep)
+static node_set nodes_in_sleep_state(const struct state *s, enum node_sleep sleep)
 {
     node_set set = 0;
 
@@ -104,7 +105,7 @@ static bool is_wanted_by_a_vm(const struct decide *d, uint32_t node)
         const struct vm *vm = d->s->vm[i];
 
         if (vm->claims == 0 && vm_comes_back(vm) && (place_possible(vm) & NODE_BIT(node)) != 0 &&
-            vm->memory_mib <= node_memory_mib(d->s, &d->s->node[node]) && starts_nowhere(d, vm)) {
+            vm->memory_mib <= node_memory_mib(d->s, &d->s->node[node]) && vm_cannot_start_now(d, vm)) {
             return true;
         }
     }
@@ -127,10 +128,10 @@ static bool has_just_woken(const struct decide *d, uint32_t id)
 }
 
 /* Writes why the sleeping node must be woken, or "" if it need not be. Waking nodes count as available. */
-static void say_why_needed(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
+static void describe_why_needed(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
     const struct state *s = d->s;
-    node_set coming = nodes_in(s, SLEEP_WAKING);
+    node_set coming = nodes_in_sleep_state(s, SLEEP_WAKING);
     const char *what = NULL;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -138,9 +139,10 @@ static void say_why_needed(const struct decide *d, uint32_t node, char why[TEXT_
             coming |= NODE_BIT(id);
         }
     }
-    what = !sleep_keeps_quorum(s, coming, 0) ? "votes for quorum"
-                                             : lacks(s, needed(d), d->open | coming, WAKE_PERCENT);
-    what = what == NULL && coming == 0 && !survives(d, 0) ? "failover capacity" : what;
+    what = !sleep_keeps_quorum(s, coming, 0)
+               ? "votes for quorum"
+               : lacking_resource(s, required_resources(d), d->open | coming, WAKE_PERCENT);
+    what = what == NULL && coming == 0 && !tolerates_failures(d, 0) ? "failover capacity" : what;
     why[0] = '\0';
     if (s->opt.power_saving == OPTIMIZE_OFF) {
         text_format(why, TEXT_SIZE, "power saving was turned off");
@@ -160,20 +162,22 @@ static const struct vm *vm_that_stays(const struct decide *d, uint32_t node)
         const struct vm *vm = d->s->vm[i];
         bool runs = vm_claim(vm, node) != NULL;
 
-        if ((runs || vm->owner == node) && ((runs && !optimize_may_move(d, vm)) ||
-                                            (place_reachable(d, vm) & ~NODE_BIT(node) &
-                                             (runs ? optimize_no_worse(d, vm) : ~(node_set)0)) == 0)) {
+        if ((runs || vm->owner == node) &&
+            ((runs && !optimize_may_move(d, vm)) ||
+             (place_reachable(d, vm) & ~NODE_BIT(node) &
+              (runs ? optimize_acceptable_nodes(d, vm) : ~(node_set)0)) == 0)) {
             return vm;
         }
     }
     return NULL;
 }
 
-static bool may_sleep(const struct decide *d, struct supply need, const struct node *n, char why[TEXT_SIZE])
+static bool may_sleep(const struct decide *d, struct resources need, const struct node *n,
+                      char why[TEXT_SIZE])
 {
     const char *what = !sleep_keeps_quorum(d->s, 0, NODE_BIT(n->id))
                            ? "votes for quorum"
-                           : lacks(d->s, need, d->open & ~NODE_BIT(n->id), SLEEP_PERCENT);
+                           : lacking_resource(d->s, need, d->open & ~NODE_BIT(n->id), SLEEP_PERCENT);
     const struct vm *vm = what == NULL ? vm_that_stays(d, n->id) : NULL;
 
     if (vm != NULL) {
@@ -182,7 +186,7 @@ static bool may_sleep(const struct decide *d, struct supply need, const struct n
                     vm->name);
         return false;
     }
-    what = what == NULL && !survives(d, NODE_BIT(n->id)) ? "failover capacity" : what;
+    what = what == NULL && !tolerates_failures(d, NODE_BIT(n->id)) ? "failover capacity" : what;
     if (what != NULL) {
         text_format(why, TEXT_SIZE, "the other nodes would lack the %s to survive the loss of %u node%s",
                     what, optimize_spare_nodes(d->s), optimize_spare_nodes(d->s) == 1 ? "" : "s");
@@ -196,7 +200,7 @@ bool power_may_sleep(const struct state *s, const struct world *w, const struct 
     bool may;
 
     decide_init(&d, s, w, NULL);
-    may = may_sleep(&d, needed(&d), n, why);
+    may = may_sleep(&d, required_resources(&d), n, why);
     decide_fini(&d);
     return may;
 }
@@ -214,7 +218,7 @@ static bool power_state_is_settling(const struct node *n, int64_t wall_ms, uint6
 }
 
 /* Whether every running node has been measured for long enough, and no VM waits for CPU or memory. */
-static bool is_calm(const struct decide *d)
+static bool load_is_stable(const struct decide *d)
 {
     const struct loads *l = d->w->loads;
     uint64_t window = d->s->opt.balance_window_ms;
@@ -240,7 +244,7 @@ static bool is_calm(const struct decide *d)
 static void advise_sleep(const struct decide *d, struct advice *out)
 {
     const struct state *s = d->s;
-    struct supply need = needed(d);
+    struct resources need = required_resources(d);
     node_set nodes = 0;
     char why[TEXT_SIZE];
 
@@ -262,7 +266,7 @@ static void advise_sleep(const struct decide *d, struct advice *out)
                 "node '%s' is not needed: the cluster uses %.1f CPUs, and the other nodes have %.0f even "
                 "after losing %u of them",
                 s->node[least].name, (double)need.cpu / ONE_CPU,
-                (double)after_losses(s, d->open & ~NODE_BIT(least), cpu_of) / ONE_CPU,
+                (double)sum_after_failures(s, d->open & ~NODE_BIT(least), usable_cpu) / ONE_CPU,
                 optimize_spare_nodes(s));
             return;
         }
@@ -272,8 +276,8 @@ static void advise_sleep(const struct decide *d, struct advice *out)
 
 void power_advise(const struct state *s, const struct world *w, struct advice *out)
 {
-    node_set emptying = nodes_in(s, SLEEP_EMPTYING),
-             sleeping = emptying != 0 ? emptying : nodes_in(s, SLEEP_OFF);
+    node_set emptying = nodes_in_sleep_state(s, SLEEP_EMPTYING),
+             sleeping = emptying != 0 ? emptying : nodes_in_sleep_state(s, SLEEP_OFF);
     struct decide d;
 
     *out = (struct advice){.kind = ADVICE_NONE};
@@ -284,10 +288,10 @@ void power_advise(const struct state *s, const struct world *w, struct advice *o
     /* Prefer a node that is still being drained for sleep, because it is available soonest. */
     if (sleeping != 0 && d.rc == 0) {
         out->node = node_set_first(sleeping);
-        say_why_needed(&d, out->node, out->why);
+        describe_why_needed(&d, out->node, out->why);
         out->kind = out->why[0] != '\0' ? ADVICE_WAKE : ADVICE_NONE;
     }
-    if (out->kind == ADVICE_NONE && d.rc == 0 && optimize_waits(s) == NULL && is_calm(&d)) {
+    if (out->kind == ADVICE_NONE && d.rc == 0 && optimize_why_suspended(s) == NULL && load_is_stable(&d)) {
         advise_sleep(&d, out);
     }
     decide_fini(&d);

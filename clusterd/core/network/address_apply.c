@@ -18,7 +18,7 @@ bool address_is_listed(const char *list, const char *address)
     return false;
 }
 
-static bool node_has(const struct state *s, const struct node *n, const char *address)
+static bool node_has_address(const struct state *s, const struct node *n, const char *address)
 {
     bool has = address_is_listed(n->address, address);
 
@@ -36,7 +36,7 @@ int address_change(struct apply *a, const char *address)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(a->s, id);
 
-        if (n != NULL && node_has(a->s, n, address)) {
+        if (n != NULL && node_has_address(a->s, n, address)) {
             (void)reject(a, RC_REFUSED, "%s is already an address of node '%s'", address, n->name);
             advise(a, CLUSTER_ADDRESS_HINT);
             return RC_REFUSED;

@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Whether the subnet is a loopback range, or a link-local range, whose addresses need an interface name. */
-static bool is_of_one_host(const struct subnet *net)
+static bool is_loopback_or_link_local(const struct subnet *net)
 {
     const unsigned char *b = net->bytes;
     bool loopback = net->six ? net->prefix == 128 && b[0] == 0 && b[15] <= 1 : b[0] == 127;
@@ -27,7 +27,7 @@ static int check_subnet(struct apply *a, char text[SUBNET_SIZE])
                   "-brief address");
         return RC_USAGE;
     }
-    if (is_of_one_host(&net)) {
+    if (is_loopback_or_link_local(&net)) {
         return reject(a, RC_USAGE,
                       "subnet %.60s is a loopback or link-local range, which cannot be used between nodes",
                       given);
@@ -46,7 +46,7 @@ static int check_subnet(struct apply *a, char text[SUBNET_SIZE])
 }
 
 /* Validates the network's roles, and the options that apply only to the migration role. */
-static int check_use(struct apply *a, uint32_t set, uint64_t limit)
+static int check_roles_and_limit(struct apply *a, uint32_t set, uint64_t limit)
 {
     if (set == 0) {
         (void)reject(a, RC_USAGE, "'%.100s' is not a valid list of network roles",
@@ -64,7 +64,7 @@ static int check_use(struct apply *a, uint32_t set, uint64_t limit)
 }
 
 /* Returns the network that the command names, creating it if necessary. Returns NULL after a rejection. */
-static struct network *network_make(struct apply *a)
+static struct network *find_or_add_network(struct apply *a)
 {
     struct network *n = state_network(a->s, a->e->subject);
 
@@ -90,7 +90,7 @@ static struct network *network_make(struct apply *a)
     return n;
 }
 
-static void forget_node(struct network *n, uint32_t node)
+static void clear_node_address(struct network *n, uint32_t node)
 {
     n->told &= ~NODE_BIT(node);
     n->up &= ~NODE_BIT(node);
@@ -104,7 +104,7 @@ int cmd_network_add(struct apply *a)
     char subnet[SUBNET_SIZE] = "";
     struct network *n;
 
-    if (check_subnet(a, subnet) != 0 || check_use(a, set, limit) != 0) {
+    if (check_subnet(a, subnet) != 0 || check_roles_and_limit(a, set, limit) != 0) {
         return a->out->rc;
     }
     if (order > NETWORK_ORDER_MAX) {
@@ -112,16 +112,16 @@ int cmd_network_add(struct apply *a)
                       "--order must be a number up to %d; the network with the lowest number is used first",
                       NETWORK_ORDER_MAX);
     }
-    n = network_make(a);
+    n = find_or_add_network(a);
     if (n == NULL) {
         return a->out->rc;
     }
     for (uint32_t id = 1; id <= NODES_MAX && strcmp(n->subnet, subnet) != 0; id++) {
-        forget_node(n, id); /* the nodes will report their addresses in the new subnet */
+        clear_node_address(n, id); /* the nodes will report their addresses in the new subnet */
     }
     fields_apply(&network_type, network_type.command, a->e, a->s->level, n);
     text_copy(n->subnet, sizeof n->subnet, subnet); /* in its canonical form */
-    networks_respread(a->s);
+    networks_reassign_migrations(a->s);
     return 0;
 }
 
@@ -135,7 +135,7 @@ int cmd_network_remove(struct apply *a)
         return RC_NOT_FOUND;
     }
     state_remove_network(a->s, n);
-    networks_respread(a->s);
+    networks_reassign_migrations(a->s);
     return 0;
 }
 
@@ -143,7 +143,7 @@ int cmd_network_remove(struct apply *a)
 
 /* Records the node's address from `value`: "10.9.0.2", "10.9.0.2,down", or "" if it has none in the
  * network. */
-static void take_place(struct network *n, uint32_t node, const char *value)
+static void record_node_address(struct network *n, uint32_t node, const char *value)
 {
     size_t len = strcspn(value, ",");
     char address[SUBNET_ADDRESS] = "";
@@ -152,10 +152,10 @@ static void take_place(struct network *n, uint32_t node, const char *value)
     if (len < sizeof address) {
         memcpy(address, value, len);
     }
-    if (address[0] != '\0' && (!subnet_parse(n->subnet, &net) || !subnet_has_text(&net, address))) {
+    if (address[0] != '\0' && (!subnet_parse(n->subnet, &net) || !subnet_contains_text(&net, address))) {
         return; /* the report is about the network's previous subnet */
     }
-    forget_node(n, node);
+    clear_node_address(n, node);
     n->told |= NODE_BIT(node);
     text_copy(n->address[node], sizeof n->address[node], address);
     n->up |= address[0] != '\0' && value[len] == '\0' ? NODE_BIT(node) : 0;
@@ -175,16 +175,16 @@ int apply_node_networks(struct apply *a)
         struct network *n = state_network(a->s, e->kv[i].key);
 
         if (n != NULL) {
-            take_place(n, e->node, e->kv[i].value);
+            record_node_address(n, e->node, e->kv[i].value);
         }
     }
-    networks_respread(a->s);
+    networks_reassign_migrations(a->s);
     return 0;
 }
 
-void networks_forget(struct state *s, uint32_t node)
+void networks_remove_node(struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->networks; i++) {
-        forget_node(s->network[i], node);
+        clear_node_address(s->network[i], node);
     }
 }

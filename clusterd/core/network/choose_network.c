@@ -5,7 +5,8 @@
 
 /* ---- running migrations ---- */
 
-static unsigned count(const struct state *s, const struct decisions *more, const char *network, node_set ends)
+static unsigned count_migrations(const struct state *s, const struct decisions *more, const char *network,
+                                 node_set ends)
 {
     unsigned n = 0;
 
@@ -27,31 +28,31 @@ static unsigned count(const struct state *s, const struct decisions *more, const
 /* ---- bandwidth limits ---- */
 
 /* Converts a limit to whole MiB, at least 1. Keeps 0, which means no limit. */
-static unsigned mib_of(uint64_t bytes)
+static unsigned limit_to_mib(uint64_t bytes)
 {
     uint64_t mib = bytes / NETWORK_LIMIT_MIN;
 
     return bytes == 0 ? 0 : mib == 0 ? 1 : mib < UINT32_MAX ? (unsigned)mib : UINT32_MAX;
 }
 
-unsigned network_own_limit(const struct state *s, const struct job *j)
+unsigned network_op_limit(const struct state *s, const struct job *j)
 {
     const struct op *o = state_op(s, j->op);
 
-    return o != NULL ? mib_of(o->limit) : 0;
+    return o != NULL ? limit_to_mib(o->limit) : 0;
 }
 
 /* Returns the job's limit on network n in MiB/s: an equal share of the network's limit, or the operation's
  * own limit if that is lower. */
-static unsigned limit_in(const struct state *s, const struct job *j, const struct network *n)
+static unsigned limit_on_network(const struct state *s, const struct job *j, const struct network *n)
 {
-    unsigned moves = count(s, NULL, n->name, ~(node_set)0) + (strcmp(j->network, n->name) != 0);
-    unsigned share = mib_of(n->limit / (moves > 0 ? moves : 1)), own = network_own_limit(s, j);
+    unsigned moves = count_migrations(s, NULL, n->name, ~(node_set)0) + (strcmp(j->network, n->name) != 0);
+    unsigned share = limit_to_mib(n->limit / (moves > 0 ? moves : 1)), own = network_op_limit(s, j);
 
     return own == 0 || (share != 0 && share < own) ? share : own;
 }
 
-void network_taken(struct state *s, uint64_t op, const char *network)
+void network_record_used(struct state *s, uint64_t op, const char *network)
 {
     struct op *o = state_op(s, op);
 
@@ -67,8 +68,8 @@ static bool is_up(const struct network *n, uint32_t node)
     return node != 0 && (n->up & NODE_BIT(node)) != 0;
 }
 
-unsigned network_ways(const struct state *s, const struct decisions *more, uint32_t from, uint32_t to,
-                      const struct network *way[NETWORKS_KEPT])
+unsigned network_candidates(const struct state *s, const struct decisions *more, uint32_t from, uint32_t to,
+                            const struct network *way[NETWORKS_KEPT])
 {
     node_set ends = (from != 0 ? NODE_BIT(from) : 0) | (to != 0 ? NODE_BIT(to) : 0);
     unsigned load[NETWORKS_KEPT], n = 0;
@@ -80,7 +81,7 @@ unsigned network_ways(const struct state *s, const struct decisions *more, uint3
         if ((net->roles & ROLE_MIGRATION) == 0 || !is_up(net, from) || !is_up(net, to)) {
             continue;
         }
-        moves = count(s, more, net->name, ends);
+        moves = count_migrations(s, more, net->name, ends);
         for (; at > 0 && (way[at - 1]->order > net->order ||
                           (way[at - 1]->order == net->order && load[at - 1] > moves));
              at--) {
@@ -95,7 +96,7 @@ unsigned network_ways(const struct state *s, const struct decisions *more, uint3
 }
 
 /* Returns the first migration network by order and then by name, or NULL if there is none. */
-static const struct network *first(const struct state *s)
+static const struct network *preferred_network(const struct state *s)
 {
     const struct network *best = NULL;
 
@@ -110,8 +111,8 @@ static const struct network *first(const struct state *s)
 }
 
 /* Writes why the preferred network n was not chosen. */
-static void say_why(const struct decide *d, const struct network *n, uint32_t from, uint32_t to,
-                    char out[TEXT_SIZE])
+static void describe_why_skipped(const struct decide *d, const struct network *n, uint32_t from, uint32_t to,
+                                 char out[TEXT_SIZE])
 {
     uint32_t node = is_up(n, from) ? to : from;
 
@@ -127,8 +128,8 @@ static void say_why(const struct decide *d, const struct network *n, uint32_t fr
 
 void network_choose(struct decide *d, struct event *job)
 {
-    const struct network *way[NETWORKS_KEPT], *best = first(d->s);
-    unsigned ways = best != NULL ? network_ways(d->s, d->out, job->node, job->to, way) : 0;
+    const struct network *way[NETWORKS_KEPT], *best = preferred_network(d->s);
+    unsigned ways = best != NULL ? network_candidates(d->s, d->out, job->node, job->to, way) : 0;
     size_t len = strlen(job->why);
     char why[TEXT_SIZE];
 
@@ -138,7 +139,7 @@ void network_choose(struct decide *d, struct event *job)
     if (ways > 0 && event_put(job, "network", way[0]->name) != 0) {
         d->rc = RC_NO_MEMORY;
     }
-    say_why(d, best, job->node, job->to, why);
+    describe_why_skipped(d, best, job->node, job->to, why);
     if (ways == 0) {
         text_format(job->why + len, sizeof job->why - len, "; using the corosync network because %s", why);
     } else if (way[0] != best) {
@@ -152,22 +153,22 @@ void network_choose(struct decide *d, struct event *job)
 
 /* Returns the network that the job would get if it began now, or its current one, `own`, if that is as
  * good. */
-static const char *best_for(const struct state *s, const struct job *j, const char *own)
+static const char *best_network_for_job(const struct state *s, const struct job *j, const char *own)
 {
     const struct network *way[NETWORKS_KEPT];
     node_set ends = NODE_BIT(j->node) | NODE_BIT(j->to);
-    unsigned n = network_ways(s, NULL, j->node, j->to, way);
+    unsigned n = network_candidates(s, NULL, j->node, j->to, way);
 
     for (unsigned i = 0; i < n && way[i]->order == way[0]->order; i++) {
         if (strcmp(way[i]->name, own) == 0 &&
-            count(s, NULL, own, ends) <= count(s, NULL, way[0]->name, ends)) {
+            count_migrations(s, NULL, own, ends) <= count_migrations(s, NULL, way[0]->name, ends)) {
             return own;
         }
     }
     return n > 0 ? way[0]->name : "";
 }
 
-void networks_respread(struct state *s)
+void networks_reassign_migrations(struct state *s)
 {
     /* Reassign the newest job first, because it has the least data to resend. */
     for (unsigned i = s->level >= RESPREAD_LEVEL ? s->jobs : 0; i-- > 0;) {
@@ -177,30 +178,30 @@ void networks_respread(struct state *s)
         if (j->kind == JOB_MIGRATE) {
             memcpy(own, j->network, sizeof own);
             memset(j->network, 0, sizeof j->network); /* so that the job does not count itself */
-            text_copy(j->network, sizeof j->network, best_for(s, j, own));
+            text_copy(j->network, sizeof j->network, best_network_for_job(s, j, own));
         }
     }
 }
 
-static void list_way(const struct state *s, const struct job *j, const struct network *n, char *out,
-                     size_t size)
+static void append_network(const struct state *s, const struct job *j, const struct network *n, char *out,
+                           size_t size)
 {
     size_t len = strlen(out);
 
     text_format(out + len, size - len, "%s%s=%s/%u", len > 0 ? " " : "", n->name, n->address[j->to],
-                limit_in(s, j, n));
+                limit_on_network(s, j, n));
 }
 
-void network_list_ways(const struct state *s, const struct job *j, char *out, size_t size)
+void network_format_candidates(const struct state *s, const struct job *j, char *out, size_t size)
 {
     const struct network *way[NETWORKS_KEPT];
-    unsigned n = network_ways(s, NULL, j->node, j->to, way);
+    unsigned n = network_candidates(s, NULL, j->node, j->to, way);
 
     out[0] = '\0';
     for (unsigned pass = 0; pass < 2; pass++) {
         for (unsigned i = 0; i < n; i++) {
             if ((strcmp(way[i]->name, j->network) == 0) == (pass == 0)) {
-                list_way(s, j, way[i], out, size);
+                append_network(s, j, way[i], out, size);
             }
         }
     }

@@ -31,27 +31,27 @@ int cmd_network_add(struct apply *a);
 int cmd_network_remove(struct apply *a);
 int apply_node_networks(struct apply *a);
 /* Clears the addresses of a node that was removed from the cluster. */
-void networks_forget(struct state *s, uint32_t node);
+void networks_remove_node(struct state *s, uint32_t node);
 
 /* ---- choose_network.c ---- */
 
 /* Lists the networks that a live migration between these nodes can use, best first, and returns their
  * number. `more` holds decisions that are not applied yet, and may be NULL. */
-unsigned network_ways(const struct state *s, const struct decisions *more, uint32_t from, uint32_t to,
-                      const struct network *way[NETWORKS_KEPT]);
+unsigned network_candidates(const struct state *s, const struct decisions *more, uint32_t from, uint32_t to,
+                            const struct network *way[NETWORKS_KEPT]);
 /* Chooses the network of a JOB_MIGRATE event whose source and target are set, and adds the reason to
  * job->why. */
 void network_choose(struct decide *d, struct event *job);
 /* Reassigns the running migrations after a network has appeared or failed (REQ-L12). */
-void networks_respread(struct state *s);
+void networks_reassign_migrations(struct state *s);
 /* Records the network that the operation's migration uses; "" means corosync's addresses. */
-void network_taken(struct state *s, uint64_t op, const char *network);
+void network_record_used(struct state *s, uint64_t op, const char *network);
 /*
  * Formats the usable networks for the agent of a JOB_MIGRATE, the chosen one first: "NAME=ADDRESS/MIB
  * ...". ADDRESS is the target's address, and MIB is the bandwidth limit in MiB/s, or 0 for none.
  */
-void network_list_ways(const struct state *s, const struct job *j, char *out, size_t size);
+void network_format_candidates(const struct state *s, const struct job *j, char *out, size_t size);
 /* Returns the bandwidth limit of the job's operation in MiB/s, or 0 if it has none. */
-unsigned network_own_limit(const struct state *s, const struct job *j);
+unsigned network_op_limit(const struct state *s, const struct job *j);
 
 #endif

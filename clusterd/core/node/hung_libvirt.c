@@ -65,7 +65,8 @@ int deadline_libvirt(struct apply *a, struct node *n)
 
 /* Whether libvirt responds on all other nodes. If not, the cause may be shared, such as a faulty update or
  * hung storage, and fencing would take down one host after another (N6). */
-static bool others_respond(const struct state *s, const struct node *n, node_set silent, char why[TEXT_SIZE])
+static bool other_libvirtds_respond(const struct state *s, const struct node *n, node_set silent,
+                                    char why[TEXT_SIZE])
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *other = state_node(s, id);
@@ -81,7 +82,7 @@ static bool others_respond(const struct state *s, const struct node *n, node_set
     return true;
 }
 
-static bool helps_vms(const struct state *s, const struct node *n, char why[TEXT_SIZE])
+static bool fencing_helps_vms(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
     bool restarts = false;
 
@@ -91,7 +92,7 @@ static bool helps_vms(const struct state *s, const struct node *n, char why[TEXT
         if (vm_claim(vm, n->id) == NULL) {
             continue;
         }
-        if (vm_is_last_copy(s, vm, NULL)) {
+        if (vm_holds_last_copy(s, vm, NULL)) {
             text_format(why, TEXT_SIZE, "VM '%s' has the only copy of a deleted disk image", vm->name);
             return false;
         }
@@ -106,19 +107,21 @@ static bool helps_vms(const struct state *s, const struct node *n, char why[TEXT
     return restarts;
 }
 
-static bool state_allows(const struct state *s, const struct node *n, node_set silent, char why[TEXT_SIZE])
+static bool state_allows_fence(const struct state *s, const struct node *n, node_set silent,
+                               char why[TEXT_SIZE])
 {
     if (s->disarm.index != 0) {
         text_format(why, TEXT_SIZE, "high availability is paused");
         return false;
     }
-    return others_respond(s, n, silent, why) && node_is_dispensable(s, n, why) && helps_vms(s, n, why);
+    return other_libvirtds_respond(s, n, silent, why) && node_is_dispensable(s, n, why) &&
+           fencing_helps_vms(s, n, why);
 }
 
 bool libvirt_allows_fence(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
     text_format(why, TEXT_SIZE, "libvirtd has not been hung for libvirt_fence_ms since its restart");
-    return is_overdue(s, n) && state_allows(s, n, 0, why);
+    return is_overdue(s, n) && state_allows_fence(s, n, 0, why);
 }
 
 /* Whether the VM needs capacity on another node before the fence. A VM on an exclusive volume is exempt,
@@ -129,9 +132,9 @@ static bool needs_place(const struct state *s, const struct vm *vm, uint32_t nod
     return vm_comes_back(vm) && vm_exclusive(s, vm) == NULL;
 }
 
-static bool is_possible(struct decide *d, const struct node *n, char why[TEXT_SIZE])
+static bool can_fence_now(struct decide *d, const struct node *n, char why[TEXT_SIZE])
 {
-    return state_allows(d->s, n, d->w->blind, why) && members_suffice(d, n->id, why) &&
+    return state_allows_fence(d->s, n, d->w->blind, why) && quorum_without_node(d, n->id, why) &&
            vms_fit_elsewhere(d, n->id, needs_place, true, why);
 }
 
@@ -144,7 +147,7 @@ void decide_libvirt(struct decide *d, const struct node *n)
 
     d->nodes_wait |= is_overdue(d->s, n); /* a change to any VM may allow the fence */
     /* The report may be old, so the node's heartbeat must confirm that libvirt still does not respond. */
-    if (!is_overdue(d->s, n) || (d->w->blind & NODE_BIT(n->id)) == 0 || !is_possible(d, n, why)) {
+    if (!is_overdue(d->s, n) || (d->w->blind & NODE_BIT(n->id)) == 0 || !can_fence_now(d, n, why)) {
         return;
     }
     e = decide_emit(d, EV_OP_BEGIN,
@@ -166,7 +169,7 @@ void libvirt_outlook(const struct state *s, const struct world *w, const struct 
     decide_init(&d, s, w, NULL);
     if (s->opt.libvirt_fence_ms == 0) {
         text_format(out, TEXT_SIZE, "the node is not fenced automatically (libvirt_fence_ms=0)");
-    } else if (!is_possible(&d, n, why)) {
+    } else if (!can_fence_now(&d, n, why)) {
         text_format(out, TEXT_SIZE, "the node is not fenced: %.340s", why);
     } else {
         text_format(out, TEXT_SIZE, "the node will be fenced when this has lasted for %s (libvirt_fence_ms)",

@@ -12,9 +12,9 @@
 
 #include "common/units.h"
 
-#define AT_ONCE_MS 5000 /* corosync may report one switch failure as several membership changes */
+#define SIMULTANEOUS_MS 5000 /* corosync may report one switch failure as several membership changes */
 
-void losses_count(struct apply *a, struct node *n)
+void losses_record(struct apply *a, struct node *n)
 {
     if (a->s->level >= 6) {
         memmove(&n->lost_ms[1], &n->lost_ms[0], sizeof n->lost_ms - sizeof n->lost_ms[0]);
@@ -27,14 +27,14 @@ void losses_count(struct apply *a, struct node *n)
 /* Whether at least half of the nodes were lost at about the same time as n. *lost receives their number,
  * including n, and *of the number of nodes that were up before. A single node never counts as half,
  * because quorum decides immediately in a two-node cluster. */
-static bool is_half(const struct state *s, const struct node *n, unsigned *lost, unsigned *of)
+static bool half_of_nodes_lost(const struct state *s, const struct node *n, unsigned *lost, unsigned *of)
 {
     *lost = *of = 0;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *m = state_node(s, id);
         bool there = m != NULL && m->state != NODE_OFFLINE && m->state != NODE_UNCLEAN;
         bool with = m != NULL && m->state == NODE_UNCLEAN && m->lost_ms[0] != 0 &&
-                    llabs(m->lost_ms[0] - n->lost_ms[0]) <= AT_ONCE_MS;
+                    llabs(m->lost_ms[0] - n->lost_ms[0]) <= SIMULTANEOUS_MS;
 
         *lost += with;
         *of += with || there;
@@ -57,7 +57,7 @@ int apply_node_awaited(struct apply *a)
 }
 
 /* Queries the node's fence devices, once per loss. A node that is powered off needs no grace period (L1). */
-static void ask_the_power(struct decide *d, const struct node *n)
+static void query_power_status(struct decide *d, const struct node *n)
 {
     struct event *e;
 
@@ -80,12 +80,12 @@ static void ask_the_power(struct decide *d, const struct node *n)
 
 /* Starts the node's grace period if it qualifies, and returns whether it does. Under `explain`, emits
  * nothing. */
-static bool begins(struct decide *d, const struct node *n)
+static bool start_outage_grace(struct decide *d, const struct node *n)
 {
     unsigned lost, of;
     struct event *e;
 
-    if (n->patience != PATIENCE_NONE || !is_half(d->s, n, &lost, &of)) {
+    if (n->patience != PATIENCE_NONE || !half_of_nodes_lost(d->s, n, &lost, &of)) {
         return false;
     }
     e = decide_emit(d, EV_NODE_AWAITED,
@@ -99,23 +99,23 @@ static bool begins(struct decide *d, const struct node *n)
     return true;
 }
 
-bool losses_wait(struct decide *d, const struct node *n)
+bool losses_delay_fencing(struct decide *d, const struct node *n)
 {
     if (d->s->level < 6 || d->s->opt.outage_grace_ms == 0 || n->fence_wanted || n->outcast ||
-        n->given_up != 0 || (n->patience != PATIENCE_RUNS && !begins(d, n))) {
+        n->given_up != 0 || (n->patience != PATIENCE_RUNS && !start_outage_grace(d, n))) {
         return false;
     }
     decide_note(d, "at least half of the nodes were lost simultaneously, which may be a network failure; "
                    "fencing of this node is delayed by outage_grace_ms so that it can rejoin");
     if (n->patience == PATIENCE_RUNS) {
-        ask_the_power(d, n);
+        query_power_status(d, n);
     }
     return true;
 }
 
 /* ---- repeated losses of one node ---- */
 
-unsigned losses_of(const struct state *s, const struct node *n)
+unsigned losses_in_window(const struct state *s, const struct node *n)
 {
     unsigned count = 0;
 
@@ -125,18 +125,18 @@ unsigned losses_of(const struct state *s, const struct node *n)
     return count;
 }
 
-void losses_judge(struct decide *d, const struct node *n)
+void losses_decide_unstable(struct decide *d, const struct node *n)
 {
     const struct options *opt = &d->s->opt;
     struct event *e;
 
-    if (n->unsteady || opt->unsteady_losses == 0 || losses_of(d->s, n) < opt->unsteady_losses) {
+    if (n->unsteady || opt->unsteady_losses == 0 || losses_in_window(d->s, n) < opt->unsteady_losses) {
         return;
     }
     e = decide_emit(d, EV_NODE_UNSTEADY,
                     "node '%s' was lost %u time%s within %s; until it has been stable for that long, VMs go "
                     "to other nodes if possible; to clear this now: clusterctl node resume %s",
-                    n->name, losses_of(d->s, n), losses_of(d->s, n) == 1 ? "" : "s",
+                    n->name, losses_in_window(d->s, n), losses_in_window(d->s, n) == 1 ? "" : "s",
                     duration_text(opt->unsteady_window_ms).text, n->name);
     if (e != NULL) {
         e->node = n->id;
@@ -157,7 +157,7 @@ int apply_node_unsteady(struct apply *a)
     return 0;
 }
 
-void losses_forget(struct node *n)
+void losses_reset(struct node *n)
 {
     memset(n->lost_ms, 0, sizeof n->lost_ms);
     n->unsteady = false;
@@ -197,6 +197,6 @@ int deadline_steady(struct apply *a, struct node *n)
                       "the timer to clear the node's unstable status is ignored, because the status was "
                       "cleared or renewed after the timer started");
     }
-    losses_forget(n);
+    losses_reset(n);
     return 0;
 }

@@ -6,17 +6,17 @@
 #include "core/decide/decide.h"
 
 /* Records that the node was lost at the time of this entry. */
-void losses_count(struct apply *a, struct node *n);
+void losses_record(struct apply *a, struct node *n);
 /* Whether to delay fencing, because the node was lost together with half of the cluster and may rejoin. */
-bool losses_wait(struct decide *d, const struct node *n);
+bool losses_delay_fencing(struct decide *d, const struct node *n);
 int apply_node_awaited(struct apply *a);
-/* losses_of() counts the node's losses within unsteady_window_ms. losses_judge() marks the node as
- * unstable if there were too many. */
-unsigned losses_of(const struct state *s, const struct node *n);
-void losses_judge(struct decide *d, const struct node *n);
+/* losses_in_window() counts the node's losses within unsteady_window_ms. losses_decide_unstable() marks the
+ * node as unstable if there were too many. */
+unsigned losses_in_window(const struct state *s, const struct node *n);
+void losses_decide_unstable(struct decide *d, const struct node *n);
 int apply_node_unsteady(struct apply *a);
 /* Clears the node's loss history, so that it no longer counts as unstable. */
-void losses_forget(struct node *n);
+void losses_reset(struct node *n);
 
 /* These list and apply the timers DL_OUTAGE (the fencing delay) and DL_STEADY (the node is stable again). */
 void losses_deadlines(const struct state *s, const struct node *n,

@@ -48,8 +48,8 @@ static void c_params(struct codec *c, unsigned *params, struct kv **param)
         }
     }
     for (unsigned i = 0; i < *params; i++) {
-        c_dup(c, &(*param)[i].key, 2 * NAME_SIZE); /* a renamed node may have a longer name */
-        c_dup(c, &(*param)[i].value, EVENT_VALUE_MAX);
+        c_alloc_str(c, &(*param)[i].key, 2 * NAME_SIZE); /* a renamed node may have a longer name */
+        c_alloc_str(c, &(*param)[i].value, EVENT_VALUE_MAX);
     }
 }
 

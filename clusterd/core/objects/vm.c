@@ -65,7 +65,7 @@ static void c_definition(struct codec *c, void *object)
 {
     struct vm *vm = object;
 
-    c_dup(c, &vm->xml, EVENT_TEXT_MAX);
+    c_alloc_str(c, &vm->xml, EVENT_TEXT_MAX);
     c_hash(c, &vm->xml_hash);
     c_u64(c, &vm->memory_mib);
     c_u32(c, &vm->cpus);
@@ -118,7 +118,7 @@ static void *c_optional(struct codec *c, void *structure, size_t size)
     return exists && c->r != NULL ? c_alloc(c, 1, size) : structure;
 }
 
-static void c_next(struct codec *c, void *object)
+static void c_pending_definition(struct codec *c, void *object)
 {
     struct vm *vm = object;
     struct vm_next *d = vm->next = c_optional(c, vm->next, sizeof *d);
@@ -126,7 +126,7 @@ static void c_next(struct codec *c, void *object)
     if (d == NULL) {
         return;
     }
-    c_dup(c, &d->xml, EVENT_TEXT_MAX);
+    c_alloc_str(c, &d->xml, EVENT_TEXT_MAX);
     c_hash(c, &d->xml_hash);
     c_u64(c, &d->memory_mib);
     c_u32(c, &d->cpus);
@@ -142,7 +142,7 @@ static void c_next(struct codec *c, void *object)
 }
 
 /* Codes the per-node checksums of the VM's host-local files, omitting nodes that have none. */
-static void c_files(struct codec *c, void *object)
+static void c_file_checksums(struct codec *c, void *object)
 {
     struct vm *vm = object;
     node_set set = 0;
@@ -159,7 +159,7 @@ static void c_files(struct codec *c, void *object)
     }
 }
 
-static void c_lacks_why(struct codec *c, void *object)
+static void c_missing_reasons(struct codec *c, void *object)
 {
     struct vm *vm = object;
 
@@ -172,7 +172,7 @@ static void c_lacks_why(struct codec *c, void *object)
         if (c->w != NULL) {
             buf_str(c->w, why != NULL && *why != NULL ? *why : "");
         } else if (why != NULL) {
-            c_dup(c, why, TEXT_SIZE);
+            c_alloc_str(c, why, TEXT_SIZE);
         }
     }
 }
@@ -217,7 +217,7 @@ static void c_targets(struct codec *c, void *object)
     }
 }
 
-static void c_away(struct codec *c, void *object)
+static void c_external_move(struct codec *c, void *object)
 {
     struct vm *vm = object;
     struct vm_away *w = vm->away = c_optional(c, vm->away, sizeof *w);
@@ -251,7 +251,7 @@ static void c_image_record(struct codec *c, void *object)
 
     c_bool(c, &recorded);
     if (recorded) {
-        c_dup(c, &vm->images.record, IMAGE_RECORD_MAX);
+        c_alloc_str(c, &vm->images.record, IMAGE_RECORD_MAX);
     }
 }
 
@@ -285,7 +285,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, nodes_lost_in_start), .level = 2},
     {MEMBER(vm, ended), .level = 2},
     {MEMBER(vm, disk_only_on), .level = 2, .range = NODES_MAX + 1},
-    {.codec = c_next, .level = 3},
+    {.codec = c_pending_definition, .level = 3},
     {MEMBER(vm, restart), .level = 3},
     {MEMBER(vm, stuck_live), .level = 3},
     {MEMBER(vm, found), .level = 3},
@@ -298,7 +298,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, lacks_what), .level = 3},
     {MEMBER(vm, tied), .level = 3},
     {MEMBER(vm, fixed), .level = 3},
-    {.codec = c_files, .level = 3},
+    {.codec = c_file_checksums, .level = 3},
     {MEMBER(vm, files_ran), .level = 3},
     {.codec = c_copy, .level = 4},
     {MEMBER(vm, abroad), .level = 4, .range = ABROADS},
@@ -306,7 +306,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, abroad_text), .level = 4},
     {MEMBER(vm, stays), .level = 4},
     {MEMBER(vm, abroad_limit), .level = 4},
-    {.codec = c_away, .level = 4},
+    {.codec = c_external_move, .level = 4},
     {MEMBER(vm, told_down), .level = 5},
     {MEMBER(vm, guest), .level = 6, .range = GUESTS},
     {MEMBER(vm, has_agent), .level = 6},
@@ -329,7 +329,7 @@ static const struct field vm_fields[] = {
     {MEMBER(vm, stop.by), .level = 7},
     {MEMBER(vm, stop.time_ms), .level = 7},
     {MEMBER(vm, machine), .level = 7},
-    {.codec = c_lacks_why, .level = 7},
+    {.codec = c_missing_reasons, .level = 7},
     {MEMBER(vm, lacks_feature), .level = 7},
     {.codec = c_targets, .level = 7},
     {MEMBER(vm, moved_ms), .level = 7},

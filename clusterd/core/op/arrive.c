@@ -17,9 +17,9 @@ static bool is_untouched(const struct vm *vm)
     return vm->owner == 0 && vm->claims == 0 && vm->job == 0;
 }
 
-int vm_arrive(struct apply *a, struct vm *vm)
+int vm_begin_import(struct apply *a, struct vm *vm)
 {
-    struct op *o = vm_begin(a, vm, OP_ARRIVE);
+    struct op *o = vm_begin_op(a, vm, OP_ARRIVE);
 
     if (o == NULL) {
         return a->out->rc;
@@ -32,7 +32,7 @@ int vm_arrive(struct apply *a, struct vm *vm)
     return 0;
 }
 
-bool vm_stays_abroad(struct apply *a, struct vm *vm)
+bool vm_abandon_import(struct apply *a, struct vm *vm)
 {
     if (vm->abroad != ABROAD_COMES || vm->op == 0 || vm->job != 0 || is_untouched(vm)) {
         return false;
@@ -65,9 +65,9 @@ void result_take_over(struct apply *a, struct vm *vm)
         vm->abroad_limit = 0;
         memset(vm->abroad_uri, 0, sizeof vm->abroad_uri);
         memset(vm->abroad_text, 0, sizeof vm->abroad_text);
-        vm_begins_anew(vm); /* reset the failures of the migration attempts */
+        vm_reset_failures(vm); /* reset the failures of the migration attempts */
         if (a->s->level >= 7) {
-            away_note_waste(a, vm); /* schedule the agent's receipt file for deletion (D3) */
+            external_record_leftovers(a, vm); /* schedule the agent's receipt file for deletion (D3) */
         }
         if (o != NULL && o->kind == OP_ARRIVE) {
             o->tries = 0;
@@ -81,7 +81,7 @@ void result_take_over(struct apply *a, struct vm *vm)
 
 /* Refuses to cancel while the VM's location is unknown, because only this operation queries the external
  * host. */
-static int cancel(struct apply *a, struct op *o)
+static int arrive_cancel(struct apply *a, struct op *o)
 {
     const struct vm *vm = state_vm(a->s, o->subject);
 
@@ -97,7 +97,7 @@ static int cancel(struct apply *a, struct op *o)
 }
 
 /* Removes the VM from the cluster if it has stayed on the external host. */
-static void ended(struct apply *a, const struct op *o)
+static void arrive_ended(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);
 
@@ -112,7 +112,7 @@ static void ended(struct apply *a, const struct op *o)
 
 /* If no node has capacity for the VM any more, schedules a job that only finds out where the VM is (H1).
  * Returns false if no node can run that job. */
-static bool only_look(struct decide *d, const struct vm *vm)
+static bool emit_locate_job(struct decide *d, const struct vm *vm)
 {
     const struct place p = {.prefer = vm->owner};
     char why[TEXT_SIZE];
@@ -130,7 +130,7 @@ static bool only_look(struct decide *d, const struct vm *vm)
     return node != 0;
 }
 
-static void ask(struct decide *d, const struct vm *vm, const struct op *o)
+static void emit_take_over_job(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct place p = {.prefer = o->to,
                             .only = o->to != 0 && o->state == OPS_QUEUED ? NODE_BIT(o->to) : 0,
@@ -151,12 +151,12 @@ static void ask(struct decide *d, const struct vm *vm, const struct op *o)
         (void)decide_emit_job(d, vm, JOB_TAKE_OVER, node, text);
     } else if (!soon && is_untouched(vm)) {
         decide_op_failed(d, o, why);
-    } else if (soon || !only_look(d, vm)) {
+    } else if (soon || !emit_locate_job(d, vm)) {
         decide_note(d, "%s", why);
     }
 }
 
-static void next(struct decide *d, const struct vm *vm, const struct op *o)
+static void arrive_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->abroad == ABROAD_STAYS && vm->claims != 0) {
         struct event *e = decide_emit_job(
@@ -176,12 +176,13 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (vm->abroad == ABROAD_COMES && vm->wait) {
         decide_note(d, "%s", vm->error);
     } else if (vm->abroad == ABROAD_COMES) {
-        ask(d, vm, o);
+        emit_take_over_job(d, vm, o);
     } else if (vm->wanted == WANT_STOPPED && vm->claims == 0) {
         decide_op_end(d, o, OPS_DONE, "the VM is now in the cluster and remains stopped");
     } else {
-        bring_up(d, vm, o);
+        decide_bring_up(d, vm, o);
     }
 }
 
-const struct op_driver op_arrive = {.cancel = cancel, .ended = ended, .next_of_vm = next};
+const struct op_driver op_arrive = {
+    .cancel = arrive_cancel, .ended = arrive_ended, .next_of_vm = arrive_next};

@@ -8,7 +8,7 @@
 #include "core/fence/verify.h"
 #include "core/op/op.h"
 
-static int begin(struct apply *a)
+static int confirm_begin(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
 
@@ -31,12 +31,12 @@ static bool is_awaited(const struct state *s, const struct node *n)
 
 /* Begins the cluster's own check of whether the node is already off (S3, L1). Only the reports of the
  * node's fence devices count. */
-static int decided(struct apply *a)
+static int confirm_decided(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
     struct op *o;
 
-    if (n == NULL || !is_awaited(a->s, n) || fences_of_power(a->s, n->id) == 0) {
+    if (n == NULL || !is_awaited(a->s, n) || count_power_fences(a->s, n->id) == 0) {
         return reject(a, RC_REFUSED,
                       "the power status of node %u is not checked: either the cluster is not waiting for the "
                       "node to join, or the node has no power fence device",
@@ -90,7 +90,7 @@ int apply_node_confirmed(struct apply *a)
     return 0;
 }
 
-static void ended(struct apply *a, const struct op *o)
+static void confirm_ended(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -105,7 +105,8 @@ static void ended(struct apply *a, const struct op *o)
 
 /* Adds one device's answer to o->phase. `said` is CONFIRM_ON, CONFIRM_OFF, or 0 for no usable answer. The
  * node is off once all power devices of one fence level report OFF (N3, S3). */
-static void note_answer(struct apply *a, struct op *o, const struct job *j, uint32_t said, const char *text)
+static void record_device_answer(struct apply *a, struct op *o, const struct job *j, uint32_t said,
+                                 const char *text)
 {
     const struct fence_device *f = state_fence(a->s, j->subject);
 
@@ -122,34 +123,35 @@ static void note_answer(struct apply *a, struct op *o, const struct job *j, uint
     o->tries++;
 }
 
-static void power(struct apply *a, struct op *o, const struct job *j, enum power said, const char *why)
+static void confirm_power_result(struct apply *a, struct op *o, const struct job *j, enum power said,
+                                 const char *why)
 {
     const struct fence_device *f = state_fence(a->s, j->subject);
     char text[TEXT_SIZE];
 
     if (said == POWER_UNKNOWN) {
-        note_answer(a, o, j, 0, why);
+        record_device_answer(a, o, j, 0, why);
     } else if (said == POWER_ON) { /* a sign of life (N3) */
         text_format(text, sizeof text,
                     WORDING(a->s, "fence device '%s' reports that node '%s' is powered on",
                             "fence device '%s' says that node '%s' is on"),
                     j->subject, a->s->node[j->to].name);
-        note_answer(a, o, j, CONFIRM_ON, text);
+        record_device_answer(a, o, j, CONFIRM_ON, text);
     } else if (a->s->level >= FENCE_VERIFY_LEVEL &&
                (f == NULL || j->id < f->added || !fence_is_verified(a->s, f, j->to))) {
         text_format(text, sizeof text,
                     "fence device '%s' reports OFF, but is not trusted: it has not reported ON for node '%s' "
                     "while the node was up (N5)",
                     j->subject, a->s->node[j->to].name);
-        note_answer(a, o, j, 0, text);
+        record_device_answer(a, o, j, 0, text);
     } else {
-        note_answer(a, o, j, CONFIRM_OFF, "");
+        record_device_answer(a, o, j, CONFIRM_OFF, "");
     }
 }
 
 /* Queries the fence devices in turn, then confirms the node as down. Fails if the node shows signs of life
  * (N3). */
-static void next(struct decide *d, const struct op *o)
+static void confirm_next(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
     const struct fence_device *f;
@@ -209,8 +211,8 @@ static void next(struct decide *d, const struct op *o)
 }
 
 const struct op_driver op_confirm = {.command = EV_CMD_NODE_CONFIRM_DOWN,
-                                     .begin = begin,
-                                     .decided = decided,
-                                     .ended = ended,
-                                     .power = power,
-                                     .next = next};
+                                     .begin = confirm_begin,
+                                     .decided = confirm_decided,
+                                     .ended = confirm_ended,
+                                     .power = confirm_power_result,
+                                     .next = confirm_next};

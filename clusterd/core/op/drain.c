@@ -13,7 +13,7 @@
 /* ---- beginning and finishing a drain ---- */
 
 /* Cancels the VM's storage migration, because a host that is shutting down cannot wait for a disk copy. */
-static void end_copy(struct apply *a, struct vm *vm)
+static void cancel_storage_migration(struct apply *a, struct vm *vm)
 {
     struct op *o = state_op(a->s, vm->op);
 
@@ -42,7 +42,7 @@ void drain_start(struct apply *a, struct node *n, const struct op *o, bool until
             a->s->vm[i]->wait = false;
         }
         if (until_boot && vm_claim(a->s->vm[i], n->id) != NULL) {
-            end_copy(a, a->s->vm[i]);
+            cancel_storage_migration(a, a->s->vm[i]);
         }
     }
 }
@@ -57,7 +57,7 @@ static void read_settings(const struct event *e, struct op *o, int64_t start_ms)
     text_copy(o->blocked, sizeof o->blocked, blocked ? blocked : "wait");
 }
 
-static void due(struct apply *a, struct op *o, const char *missed)
+static void drain_due(struct apply *a, struct op *o, const char *missed)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -69,7 +69,7 @@ static void due(struct apply *a, struct op *o, const char *missed)
 }
 
 /* Schedules a drain for the time given with --at. The node is unaffected until then (REQ-F12). */
-static int schedule(struct apply *a, const struct node *n)
+static int schedule_drain(struct apply *a, const struct node *n)
 {
     uint64_t at_ms = event_get_u64(a->e, "at_ms", 0);
     struct op *o;
@@ -90,12 +90,12 @@ static int schedule(struct apply *a, const struct node *n)
     read_settings(a->e, o, (int64_t)at_ms);
     if (!schedule_op(a, o)) {
         op_become(a, o, OPS_RUNNING);
-        due(a, o, NULL);
+        drain_due(a, o, NULL);
     }
     return 0;
 }
 
-static int begin(struct apply *a)
+static int drain_begin(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     const char *until = event_get(a->e, "until");
@@ -116,7 +116,7 @@ static int begin(struct apply *a)
         return reject(a, RC_USAGE, "the drain deadline (--by) can be at most 24 days");
     }
     if (event_get(a->e, "at_ms") != NULL) {
-        return schedule(a, n);
+        return schedule_drain(a, n);
     }
     /* A drained node may be drained again to make an until-boot drain permanent, or if a VM was started
      * there manually (L1). */
@@ -154,7 +154,7 @@ static int begin(struct apply *a)
 
 /* Begins a drain that the cluster has decided on: for power saving, or after storage loss. In the latter
  * case only fencing can release the stalled VMs, so all other VMs leave first (D8). */
-static int decided(struct apply *a)
+static int drain_decided(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     char why[TEXT_SIZE];
@@ -166,7 +166,7 @@ static int decided(struct apply *a)
     if ((a->e->flags & EVF_SLEEP) != 0) {
         return sleep_begin(a);
     }
-    if ((a->e->flags & EVF_LOSS) == 0 || n->op != 0 || !loss_allows(a->s, n, false, why)) {
+    if ((a->e->flags & EVF_LOSS) == 0 || n->op != 0 || !loss_allows_evacuation(a->s, n, false, why)) {
         return reject(a, RC_REFUSED,
                       "node '%s' has lost access to its storage, but cannot be drained: %s (D8)", n->name,
                       n->op != 0 || (a->e->flags & EVF_LOSS) == 0
@@ -186,7 +186,7 @@ static int decided(struct apply *a)
     return 0;
 }
 
-static void ended(struct apply *a, const struct op *o)
+static void drain_ended(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -199,7 +199,7 @@ static void ended(struct apply *a, const struct op *o)
     }
 }
 
-static int cancel(struct apply *a, struct op *o)
+static int drain_cancel(struct apply *a, struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -227,7 +227,7 @@ int deadline_drain(struct apply *a)
 /* Whether a stopped VM can stay assigned to its host during a rolling update. */
 static bool awaits_update(const struct state *s, const struct vm *vm, const struct op *drain)
 {
-    return rolling_owns(s, drain) && (rolling_may_stop(s, vm) || !vm_comes_back(vm));
+    return rolling_owns_drain(s, drain) && (rolling_may_stop(s, vm) || !vm_comes_back(vm));
 }
 
 int apply_node_drained(struct apply *a)
@@ -258,7 +258,7 @@ int apply_node_drained(struct apply *a)
 
 /* Whether the VM is being restarted after going down on the draining node. It returns to that node if no
  * other node can start it (L1). */
-static bool may_come_back(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool may_restart_on_drained_node(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct op *o = vm->op ? state_op(d->s, vm->op) : NULL;
 
@@ -268,8 +268,8 @@ static bool may_come_back(const struct decide *d, const struct vm *vm, const str
 
 /* Returns false once the node is empty and all its VMs have arrived elsewhere. Otherwise *moving says
  * whether any VM can still make progress, and *stuck is a blocked VM or NULL. */
-static bool drain_rest(struct decide *d, const struct node *n, const struct op *drain, bool *moving,
-                       const struct vm **stuck)
+static bool drain_has_work_left(struct decide *d, const struct node *n, const struct op *drain, bool *moving,
+                                const struct vm **stuck)
 {
     bool rest = false;
 
@@ -282,7 +282,7 @@ static bool drain_rest(struct decide *d, const struct node *n, const struct op *
     }
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
-        bool here = vm_claim(vm, n->id) != NULL || may_come_back(d, vm, drain), blocked;
+        bool here = vm_claim(vm, n->id) != NULL || may_restart_on_drained_node(d, vm, drain), blocked;
 
         if (!here && (vm->owner != n->id || drain->phase == DRAIN_HOST_LATE)) {
             continue;
@@ -301,7 +301,7 @@ static bool drain_rest(struct decide *d, const struct node *n, const struct op *
     return rest;
 }
 
-static void next(struct decide *d, const struct op *o)
+static void drain_next_step(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
     const struct vm *stuck;
@@ -318,7 +318,7 @@ static void next(struct decide *d, const struct op *o)
                       "the node was lost during the drain; its VMs are handled by failover instead");
         return;
     }
-    if (drain_rest(d, n, o, &moving, &stuck)) {
+    if (drain_has_work_left(d, n, o, &moving, &stuck)) {
         if (!moving && stuck != NULL) {
             d->noting = true;
             (void)drain_blocked(d, stuck, o);
@@ -331,7 +331,7 @@ static void next(struct decide *d, const struct op *o)
     if (o->phase == DRAIN_HOST_DOWN && node_holds_mounts(d->s, n->id)) {
         return; /* wait for the unmount, so that the host can leave without being fenced (D5) */
     }
-    drain_say_outcome(d->s, o, times);
+    drain_describe_outcome(d->s, o, times);
     e = decide_emit(d, EV_NODE_DRAINED, "no VMs remain on node '%s'%.300s", n->name, times);
     if (e != NULL) {
         e->node = n->id;
@@ -339,9 +339,9 @@ static void next(struct decide *d, const struct op *o)
 }
 
 const struct op_driver op_drain = {.command = EV_CMD_NODE_DRAIN,
-                                   .begin = begin,
-                                   .decided = decided,
-                                   .due = due,
-                                   .cancel = cancel,
-                                   .ended = ended,
-                                   .next = next};
+                                   .begin = drain_begin,
+                                   .decided = drain_decided,
+                                   .due = drain_due,
+                                   .cancel = drain_cancel,
+                                   .ended = drain_ended,
+                                   .next = drain_next_step};

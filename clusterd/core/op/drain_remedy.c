@@ -11,7 +11,7 @@
 #include <string.h>
 
 /* Returns the node's running or most recent drain, or NULL. */
-static const struct op *drain_of(const struct state *s, uint32_t node)
+static const struct op *latest_drain(const struct state *s, uint32_t node)
 {
     for (unsigned i = s->ops; i-- > 0;) {
         if (s->op[i].kind == OP_DRAIN && s->op[i].node == node && !op_is_scheduled(&s->op[i])) {
@@ -21,7 +21,7 @@ static const struct op *drain_of(const struct state *s, uint32_t node)
     return NULL;
 }
 
-static void add(char out[TEXT_SIZE], const char *way)
+static void append_remedy(char out[TEXT_SIZE], const char *way)
 {
     char before[TEXT_SIZE];
 
@@ -30,11 +30,11 @@ static void add(char out[TEXT_SIZE], const char *way)
 }
 
 /* Suggests remedies for a VM whose settings forbid migration, or whose migrations have failed too often. */
-static void say_options(const struct decide *d, const struct vm *vm, const struct op *drain,
-                        char out[TEXT_SIZE])
+static void suggest_settings(const struct decide *d, const struct vm *vm, const struct op *drain,
+                             char out[TEXT_SIZE])
 {
     const char *node = decide_node_name(d, drain->node);
-    enum op_kind way = vm_own_way(d, vm);
+    enum op_kind way = vm_preferred_move_kind(d, vm);
     char text[TEXT_SIZE];
 
     if (way == OP_NONE && vm->fixed[0] == '\0' && vm->stuck_live && vm->set.migration != MIG_NONE) {
@@ -42,37 +42,39 @@ static void say_options(const struct decide *d, const struct vm *vm, const struc
                     "restart the VM to make live migration possible: clusterctl vm stop %s, then clusterctl "
                     "vm start %s",
                     vm->name, vm->name);
-        add(out, text);
+        append_remedy(out, text);
     } else if (way == OP_NONE && vm->fixed[0] == '\0' && vm->set.migration == MIG_NONE) {
         text_format(text, sizeof text, "allow migration: clusterctl vm set %s migration=auto", vm->name);
-        add(out, text);
+        append_remedy(out, text);
     }
     if (way == OP_LIVE && strcmp(drain->blocked, "wait") == 0 && vm_moves_saved(d->s, vm)) {
         text_format(text, sizeof text,
                     "use quick migration (save and restore): clusterctl node drain %s --blocked quick", node);
-        add(out, text);
+        append_remedy(out, text);
     }
     if (strcmp(drain->blocked, "shutdown") != 0 && !would_stay_off(d, vm)) {
         text_format(
             text, sizeof text,
             "shut the VM down and restart it on another node: clusterctl node drain %s --blocked shutdown",
             node);
-        add(out, text);
+        append_remedy(out, text);
     }
 }
 
 /* Whether `other`, which a rule keeps together with `vm`, is bound to a node other than `node` and will
  * stay there. */
-static bool holds_back(const struct decide *d, const struct vm *vm, const struct vm *other, uint32_t node)
+static bool partner_blocks_node(const struct decide *d, const struct vm *vm, const struct vm *other,
+                                uint32_t node)
 {
     node_set bound = place_bound_for(d->s, other);
 
     return bound != 0 && (bound & NODE_BIT(node)) == 0 &&
            (other->claims == 0 || vm_claim(other, vm->claim[0].node) == NULL ||
-            vm_own_way(d, other) == OP_NONE);
+            vm_preferred_move_kind(d, other) == OP_NONE);
 }
 
-static bool rule_bars(const struct decide *d, const struct vm *vm, const struct rule *r, uint32_t node)
+static bool rule_excludes_node(const struct decide *d, const struct vm *vm, const struct rule *r,
+                               uint32_t node)
 {
     if (r->kind == RULE_OWNERS) {
         return r->possible != 0 && (r->possible & NODE_BIT(node)) == 0;
@@ -80,7 +82,7 @@ static bool rule_bars(const struct decide *d, const struct vm *vm, const struct 
     for (unsigned i = 0; i < r->vms; i++) {
         if (r->vm[i] != vm && (r->kind != RULE_TOGETHER ? (place_occupied(r->vm[i]) & NODE_BIT(node)) != 0 &&
                                                               rule_separates(r, vm, r->vm[i])
-                                                        : holds_back(d, vm, r->vm[i], node))) {
+                                                        : partner_blocks_node(d, vm, r->vm[i], node))) {
             return true;
         }
     }
@@ -88,12 +90,12 @@ static bool rule_bars(const struct decide *d, const struct vm *vm, const struct 
 }
 
 /* Returns the rule that keeps the VM off the node, or NULL if no rule or several rules do. */
-static const struct rule *only_rule(const struct decide *d, const struct vm *vm, uint32_t node)
+static const struct rule *sole_blocking_rule(const struct decide *d, const struct vm *vm, uint32_t node)
 {
     const struct rule *only = NULL;
 
     for (unsigned i = 0; i < vm->rules; i++) {
-        if (rule_bars(d, vm, vm->rule[i], node)) {
+        if (rule_excludes_node(d, vm, vm->rule[i], node)) {
             if (only != NULL) {
                 return NULL;
             }
@@ -105,7 +107,7 @@ static const struct rule *only_rule(const struct decide *d, const struct vm *vm,
 
 /* Suggests remedies if no node can take the VM: removing a rule, or freeing memory on the node that lacks
  * least. */
-static void say_place(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE])
+static void suggest_placement(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE])
 {
     const struct place p = {.avoid = NODE_BIT(vm->claim[0].node)};
     uint64_t need = place_need_mib(d->s, vm), least = UINT64_MAX;
@@ -123,7 +125,7 @@ static void say_place(const struct decide *d, const struct vm *vm, char out[TEXT
         }
         bar = place_barred(d->s, &d->used, vm, id, NULL);
         if (bar == BAR_RULE && left >= need && rule == NULL) {
-            rule = only_rule(d, vm, id);
+            rule = sole_blocking_rule(d, vm, id);
             to = id;
         } else if (bar == BAR_ROOM && left < need && need - left < least) {
             least = need - left;
@@ -134,32 +136,32 @@ static void say_place(const struct decide *d, const struct vm *vm, char out[TEXT
         text_format(text, sizeof text,
                     "remove the rule that keeps the VM off node '%s': clusterctl rule remove %llu",
                     decide_node_name(d, to), (unsigned long long)rule->id);
-        add(out, text);
+        append_remedy(out, text);
     }
     if (roomy != 0) {
         text_format(text, sizeof text, "free about %s more memory on node '%s'", mib_text(least).text,
                     decide_node_name(d, roomy));
-        add(out, text);
+        append_remedy(out, text);
     }
 }
 
 void drain_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZE])
 {
     const struct node *n = vm->claims == 1 ? state_node(d->s, vm->claim[0].node) : NULL;
-    const struct op *drain = n != NULL && n->mode == MODE_DRAINING ? drain_of(d->s, n->id) : NULL;
+    const struct op *drain = n != NULL && n->mode == MODE_DRAINING ? latest_drain(d->s, n->id) : NULL;
     struct place p = {.need_room = true};
     bool soon = false;
     char why[TEXT_SIZE];
 
     out[0] = '\0';
-    if (last_copy_say(d->s, vm, why, out) || drain == NULL || drain->phase != DRAIN_HOST_STAYS ||
-        vm->op != 0 || vm->job != 0 || !decide_ready(d, n->id) || half_stays(vm)) {
+    if (last_copy_describe(d->s, vm, why, out) || drain == NULL || drain->phase != DRAIN_HOST_STAYS ||
+        vm->op != 0 || vm->job != 0 || !decide_ready(d, n->id) || vm_stays_unresolved(vm)) {
         return;
     }
     p.avoid = NODE_BIT(n->id);
     if (drain_kind(d, vm, drain) == OP_NONE) {
-        say_options(d, vm, drain, out);
+        suggest_settings(d, vm, drain, out);
     } else if (place_of(d, vm, &p, &soon, why) == 0 && !soon) {
-        say_place(d, vm, out);
+        suggest_placement(d, vm, out);
     }
 }

@@ -13,47 +13,49 @@
 
 /* ---- estimates for one VM ---- */
 
-static uint32_t move_ms(uint64_t kib, uint32_t kib_s)
+static uint32_t transfer_ms(uint64_t kib, uint32_t kib_s)
 {
     uint64_t ms = kib * 1000 / (kib_s != 0 ? kib_s : GUESS_DISK_KIB_S);
 
     return ms < FORECAST_NEVER / 4 ? (uint32_t)ms : FORECAST_NEVER / 4;
 }
 
-static enum exit_way way_of(enum op_kind kind)
+static enum exit_method exit_method_of(enum op_kind kind)
 {
     return kind == OP_LIVE ? WAY_LIVE : kind == OP_QUICK ? WAY_QUICK : kind == OP_STOP ? WAY_STOP : WAY_STAY;
 }
 
 /* Estimates a quick migration. A cold save writes and then reads the memory while the VM is paused. A warm
  * save does both in parallel while the VM runs. */
-static void measure_quick(const struct decide *d, const struct vm *vm, const struct pace *p,
-                          struct leaving *v)
+static void estimate_quick(const struct decide *d, const struct vm *vm, const struct pace *p,
+                           struct leaving_vm *v)
 {
-    uint32_t writes = move_ms(v->kib, p->save_kib_s), reads = move_ms(v->kib, p->restore_kib_s);
-    bool runs_on = quick_runs_on(d, vm);
+    uint32_t writes = transfer_ms(v->kib, p->save_kib_s), reads = transfer_ms(v->kib, p->restore_kib_s);
+    bool runs_on = quick_can_be_warm(d, vm);
 
     v->still_ms[WAY_QUICK] = QUICK_MORE_MS + (runs_on ? 0 : writes + reads);
     v->takes_ms[WAY_QUICK] = QUICK_MORE_MS + (!runs_on ? writes + reads : writes > reads ? writes : reads);
 }
 
-static void measure(const struct decide *d, const struct vm *vm, const struct pace *p, struct leaving *v)
+static void estimate_vm(const struct decide *d, const struct vm *vm, const struct pace *p,
+                        struct leaving_vm *v)
 {
     v->kib = vm->pace.kib != 0 ? vm->pace.kib : vm->memory_mib * 1024;
     v->dirty_kib_s = vm->pace.dirty_kib_s;
     v->takes_ms[WAY_LIVE] = p->begin_ms != 0 ? p->begin_ms : GUESS_BEGIN_MS;
-    v->still_ms[WAY_LIVE] = vm->pace.still_ms != 0 ? vm->pace.still_ms : GUESS_STILL_MS;
-    measure_quick(d, vm, p, v);
+    v->still_ms[WAY_LIVE] = vm->pace.still_ms != 0 ? vm->pace.still_ms : GUESS_DOWNTIME_MS;
+    estimate_quick(d, vm, p, v);
     v->takes_ms[WAY_STOP] = v->still_ms[WAY_STOP] = GUESS_STOP_MS;
 }
 
 /* Sets the VM's default method of leaving and its alternatives. A VM whose job is running has no
  * alternatives. */
-static void choose(const struct decide *d, const struct vm *vm, const struct op *drain, struct leaving *v)
+static void set_allowed_methods(const struct decide *d, const struct vm *vm, const struct op *drain,
+                                struct leaving_vm *v)
 {
     const struct op *o = state_op(d->s, vm->op);
 
-    v->way = way_of(o != NULL ? o->kind : drain_usual_kind(d, vm, drain));
+    v->way = exit_method_of(o != NULL ? o->kind : drain_usual_kind(d, vm, drain));
     v->may = WAY_BIT(v->way);
     if (o != NULL && vm->job != 0) {
         int64_t gone = d->s->time_ms - o->job_ms;
@@ -73,7 +75,7 @@ static void choose(const struct decide *d, const struct vm *vm, const struct op 
 /* ---- estimates for a whole node ---- */
 
 /* Sorts VMs in the order in which they leave: those with a running job first, then by priority and name. */
-static int order_cmp(const void *a, const void *b)
+static int compare_leave_order(const void *a, const void *b)
 {
     const struct vm *x = *(struct vm *const *)a, *y = *(struct vm *const *)b;
 
@@ -94,13 +96,13 @@ static unsigned list_vms(const struct state *s, uint32_t node, struct vm **out)
             out[listed++] = on[i];
         }
     }
-    qsort(out, listed, sizeof(struct vm *), order_cmp);
+    qsort(out, listed, sizeof(struct vm *), compare_leave_order);
     return listed;
 }
 
 /* Returns the time until the drain's deadline. A drain that has begun gets some slack, so that a small
  * delay does not change a VM's method. */
-static uint32_t left_ms(const struct state *s, const struct op *drain, bool begun)
+static uint32_t time_to_deadline_ms(const struct state *s, const struct op *drain, bool begun)
 {
     int64_t all = drain->by_ms - drain->started_ms, left = drain->by_ms - s->time_ms;
 
@@ -108,7 +110,7 @@ static uint32_t left_ms(const struct state *s, const struct op *drain, bool begu
     return left < 0 ? 0 : left > INT32_MAX ? INT32_MAX : (uint32_t)left;
 }
 
-static bool has_parts(const struct state *s, const struct op *drain)
+static bool has_child_ops(const struct state *s, const struct op *drain)
 {
     for (unsigned i = 0; i < s->ops; i++) {
         if (s->op[i].parent == drain->id) {
@@ -118,22 +120,22 @@ static bool has_parts(const struct state *s, const struct op *drain)
     return false;
 }
 
-static void look_ahead(struct decide *d, const struct op *drain, struct vm **vm, struct leaving *v)
+static void forecast_drain(struct decide *d, const struct op *drain, struct vm **vm, struct leaving_vm *v)
 {
     const struct pace *p = &state_measured(d->s, drain->node)->pace;
     unsigned n = list_vms(d->s, drain->node, vm);
-    struct exit_line l = {.lanes = moves_at_once(d->s, drain->node)};
+    struct exit_capacity l = {.lanes = migration_limit(d->s, drain->node)};
 
     memset(v, 0, n * sizeof *v);
-    pace_line(p, &l);
+    pace_get_bandwidth(p, &l);
     for (unsigned i = 0; i < n; i++) {
-        measure(d, vm[i], p, &v[i]);
-        choose(d, vm[i], drain, &v[i]);
+        estimate_vm(d, vm[i], p, &v[i]);
+        set_allowed_methods(d, vm[i], drain, &v[i]);
     }
     if (drain->by_ms == 0) {
-        (void)forecast(v, n, &l);
+        (void)forecast_end_times(v, n, &l);
     } else {
-        (void)forecast_in_time(v, n, &l, left_ms(d->s, drain, has_parts(d->s, drain)));
+        (void)forecast_meet_deadline(v, n, &l, time_to_deadline_ms(d->s, drain, has_child_ops(d->s, drain)));
     }
     for (unsigned i = 0; i < n; i++) {
         vm[i]->leaves =
@@ -144,24 +146,24 @@ static void look_ahead(struct decide *d, const struct op *drain, struct vm **vm,
 
 /* Whether to compute a forecast for the drain. Without a deadline, only the first round of migrations gets
  * one. */
-static bool is_foreseen(const struct state *s, const struct op *drain)
+static bool needs_forecast(const struct state *s, const struct op *drain)
 {
     return s->level >= 6 && drain->phase == DRAIN_HOST_STAYS && (drain->flags & EVF_LOSS) == 0 &&
-           (drain->by_ms != 0 || !has_parts(s, drain));
+           (drain->by_ms != 0 || !has_child_ops(s, drain));
 }
 
-bool drain_goes_otherwise(struct decide *d, const struct vm *vm, const struct op *o)
+bool drain_switch_method(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct op *drain = state_op(d->s, o->parent);
-    enum exit_way way = vm->leaves.way;
+    enum exit_method way = vm->leaves.way;
 
     if (drain == NULL || drain->kind != OP_DRAIN || drain->by_ms == 0) {
         return false;
     }
-    if (o->state != OPS_QUEUED || !is_foreseen(d->s, drain)) {
+    if (o->state != OPS_QUEUED || !needs_forecast(d->s, drain)) {
         return false;
     }
-    if (way == way_of(o->kind) || (way != WAY_QUICK && way != WAY_STOP)) {
+    if (way == exit_method_of(o->kind) || (way != WAY_QUICK && way != WAY_STOP)) {
         return false;
     }
     decide_op_end(d, o, OPS_CANCELLED,
@@ -169,13 +171,13 @@ bool drain_goes_otherwise(struct decide *d, const struct vm *vm, const struct op
     return true;
 }
 
-void drain_bounds(struct decide *d, const struct vm *vm, const struct op *o, struct event *job)
+void drain_limit_migration_time(struct decide *d, const struct vm *vm, const struct op *o, struct event *job)
 {
     const struct op *drain = state_op(d->s, o->parent);
     const struct vm_leaves *l = &vm->leaves;
     int64_t left, least = (int64_t)l->end_ms * 5 / 4; /* allow 25% for forecast error */
 
-    if (drain == NULL || drain->kind != OP_DRAIN || drain->by_ms == 0 || !is_foreseen(d->s, drain) ||
+    if (drain == NULL || drain->kind != OP_DRAIN || drain->by_ms == 0 || !needs_forecast(d->s, drain) ||
         l->way != WAY_LIVE || l->quick_ms == 0) {
         return;
     }
@@ -187,15 +189,15 @@ void drain_bounds(struct decide *d, const struct vm *vm, const struct op *o, str
     }
 }
 
-void drain_look_ahead(struct decide *d)
+void drain_update_forecasts(struct decide *d)
 {
     struct vm **vm = NULL;
-    struct leaving *v = NULL;
+    struct leaving_vm *v = NULL;
 
     for (uint32_t id = 1; id <= NODES_MAX && (d->s->node_ops > 0 || d->assumed != NULL); id++) {
         const struct op *drain = decide_node_op(d, id, OP_DRAIN);
 
-        if (drain == NULL || d->rc != 0 || !is_foreseen(d->s, drain)) {
+        if (drain == NULL || d->rc != 0 || !needs_forecast(d->s, drain)) {
             continue;
         }
         vm = vm != NULL ? vm : malloc((d->s->vms + 1) * sizeof(struct vm *));
@@ -203,20 +205,20 @@ void drain_look_ahead(struct decide *d)
         if (vm == NULL || v == NULL) {
             d->rc = RC_NO_MEMORY;
         } else {
-            look_ahead(d, drain, vm, v);
+            forecast_drain(d, drain, vm, v);
         }
     }
     free(vm);
     free(v);
 }
 
-void drain_say_when(struct decide *d, const struct vm *vm, const struct op *drain, struct event *begins)
+void drain_add_forecast(struct decide *d, const struct vm *vm, const struct op *drain, struct event *begins)
 {
     const struct vm_leaves *l = &vm->leaves;
     int64_t late = d->s->time_ms + l->end_ms - drain->by_ms;
     size_t len;
 
-    if (begins == NULL || !is_foreseen(d->s, drain) || l->way == WAY_STAY) {
+    if (begins == NULL || !needs_forecast(d->s, drain) || l->way == WAY_STAY) {
         return;
     }
     if (event_putf(begins, "ends_ms", "%u", l->end_ms) != 0 ||
@@ -232,7 +234,7 @@ void drain_say_when(struct decide *d, const struct vm *vm, const struct op *drai
     }
 }
 
-void drain_say_outcome(const struct state *s, const struct op *drain, char out[TEXT_SIZE])
+void drain_describe_outcome(const struct state *s, const struct op *drain, char out[TEXT_SIZE])
 {
     int64_t took = s->time_ms - drain->started_ms, due = drain->by_ms - drain->started_ms;
     const struct op *longest = NULL;

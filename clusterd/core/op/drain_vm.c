@@ -9,11 +9,12 @@
 
 #include <string.h>
 
-#define HOST_ENDS_IT "shutting down the VM, because its host is shutting down and the VM cannot be migrated"
+#define HOST_SHUTDOWN_REASON                                                                                 \
+    "shutting down the VM, because its host is shutting down and the VM cannot be migrated"
 
-enum op_kind vm_own_way(const struct decide *d, const struct vm *vm)
+enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm)
 {
-    if (vm->fixed[0] != '\0' || vm_processor_binds(d->s, vm, d->open) || vm_is_last_copy(d->s, vm, NULL)) {
+    if (vm->fixed[0] != '\0' || vm_processor_binds(d->s, vm, d->open) || vm_holds_last_copy(d->s, vm, NULL)) {
         return OP_NONE;
     }
     if (!vm->suspended && vm->set.migration != MIG_NONE && vm_stuck_live(vm) == NULL &&
@@ -23,7 +24,7 @@ enum op_kind vm_own_way(const struct decide *d, const struct vm *vm)
     if (vm->claim[0].obs != OBS_RUNNING || vm->set.migration == MIG_QUICK) {
         return OP_QUICK;
     }
-    if (vm->set.migration == MIG_NONE || member_obstacle(d->s, vm) != NULL) {
+    if (vm->set.migration == MIG_NONE || member_live_obstacle(d->s, vm) != NULL) {
         return OP_NONE;
     }
     if (vm_exclusive(d->s, vm) != NULL && exclusive_drains_live(d, vm)) {
@@ -33,7 +34,7 @@ enum op_kind vm_own_way(const struct decide *d, const struct vm *vm)
     if (vm_stuck_live(vm) != NULL || vm_exclusive(d->s, vm) != NULL) {
         return vm_moves_saved(d->s, vm) ? OP_QUICK : OP_NONE;
     }
-    if (live_leads_nowhere(d, vm->claim[0].node)) {
+    if (live_has_no_target(d, vm->claim[0].node)) {
         return vm->set.migration == MIG_AUTO && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_NONE;
     }
     return vm->set.migration == MIG_AUTO && vm->set.priority <= d->s->opt.quick_priority ? OP_QUICK : OP_LIVE;
@@ -47,9 +48,9 @@ static uint32_t drain_tries(const struct decide *d, const struct vm *vm, const s
     return nodes < DRAIN_TRIES ? DRAIN_TRIES : nodes < 2 * DRAIN_TRIES ? nodes : 2 * DRAIN_TRIES;
 }
 
-enum op_kind drain_way(const struct decide *d, const struct vm *vm, const struct op *drain)
+enum op_kind drain_requested_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    enum op_kind own = vm_own_way(d, vm);
+    enum op_kind own = vm_preferred_move_kind(d, vm);
 
     if (own == OP_NONE || drain->mode == MIG_AUTO || vm->claim[0].obs != OBS_RUNNING ||
         vm->set.migration == MIG_QUICK || vm_stuck_live(vm) != NULL || vm_exclusive(d->s, vm) != NULL) {
@@ -62,20 +63,20 @@ enum op_kind drain_way(const struct decide *d, const struct vm *vm, const struct
 static bool live_replaces_quick(const struct decide *d, const struct vm *vm)
 {
     return !vm_moves_saved(d->s, vm) && vm->claim[0].obs == OBS_RUNNING && vm_stuck_live(vm) == NULL &&
-           vm_exclusive(d->s, vm) == NULL && member_obstacle(d->s, vm) == NULL &&
-           !live_leads_nowhere(d, vm->claim[0].node);
+           vm_exclusive(d->s, vm) == NULL && member_live_obstacle(d->s, vm) == NULL &&
+           !live_has_no_target(d, vm->claim[0].node);
 }
 
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    enum op_kind way = drain_way(d, vm, drain);
+    enum op_kind way = drain_requested_kind(d, vm, drain);
 
     return way == OP_LIVE || (way == OP_QUICK && live_replaces_quick(d, vm));
 }
 
 /* Whether this drain has already saved the VM and had to restore it on the same node. That is not
  * repeated. */
-static bool came_back(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool was_restored_on_source(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     for (unsigned i = 0; vm->tries > 0 && i < d->s->ops; i++) {
         const struct op *o = &d->s->op[i];
@@ -88,7 +89,7 @@ static bool came_back(const struct decide *d, const struct vm *vm, const struct 
     return false;
 }
 
-bool drain_gives_up(const struct decide *d, const struct vm *vm, const struct op *drain)
+bool drain_vm_starts_nowhere(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     bool nowhere = vm->claims == 0 && vm->op == 0 && vm->tries >= DRAIN_TRIES && vm_comes_back(vm);
 
@@ -110,10 +111,10 @@ bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const stru
     if (strcmp(drain->blocked, "shutdown") != 0) {
         return false;
     }
-    if (vm_is_last_copy(d->s, vm, NULL)) { /* D11 */
+    if (vm_holds_last_copy(d->s, vm, NULL)) { /* D11 */
         return false;
     }
-    if (rolling_owns(d->s, drain) && !rolling_may_stop(d->s, vm)) { /* N8 */
+    if (rolling_owns_drain(d->s, drain) && !rolling_may_stop(d->s, vm)) { /* N8 */
         return false;
     }
     if (vm->tries >= drain_tries(d, vm, drain) + DRAIN_TRIES) { /* limited attempts (L2) */
@@ -124,10 +125,11 @@ bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const stru
 
 /* Returns the operation by which the VM should leave, assuming that it can be saved (REQ-F5). Returns
  * OP_NONE if the VM may not move. */
-static enum op_kind drain_wish(const struct decide *d, const struct vm *vm, const struct op *drain)
+static enum op_kind drain_desired_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    enum op_kind way =
-        drain->phase == DRAIN_HOST_LATE || came_back(d, vm, drain) ? OP_NONE : drain_way(d, vm, drain);
+    enum op_kind way = drain->phase == DRAIN_HOST_LATE || was_restored_on_source(d, vm, drain)
+                           ? OP_NONE
+                           : drain_requested_kind(d, vm, drain);
     uint32_t tries = drain_tries(d, vm, drain);
 
     if (way != OP_NONE && vm->tries < tries) {
@@ -144,7 +146,7 @@ static enum op_kind drain_wish(const struct decide *d, const struct vm *vm, cons
 
 enum op_kind drain_usual_kind(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    enum op_kind kind = drain_wish(d, vm, drain);
+    enum op_kind kind = drain_desired_kind(d, vm, drain);
 
     if ((drain->flags & EVF_LOSS) != 0 && vm_lost_volume(d->s, vm, drain->node) != NULL) {
         return OP_NONE; /* this VM stays; the drain evacuates the others before fencing (D8) */
@@ -169,7 +171,7 @@ enum op_kind drain_kind(const struct decide *d, const struct vm *vm, const struc
                                                                                         : kind;
 }
 
-node_set drain_tried(const struct decide *d, const struct vm *vm, const struct op *drain)
+node_set drain_failed_targets(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     node_set tried = 0, left;
 
@@ -186,7 +188,7 @@ node_set drain_tried(const struct decide *d, const struct vm *vm, const struct o
     return 0;
 }
 
-bool half_stays(const struct vm *vm)
+bool vm_stays_unresolved(const struct vm *vm)
 {
     bool has_leftover = vm->claims > 1 || (vm->claims == 1 && vm->claim[0].obs != OBS_RUNNING);
 
@@ -198,12 +200,12 @@ bool half_stays(const struct vm *vm)
 
 static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
 {
-    bool off =
-        vm->claims == 1 && live_leads_nowhere(d, vm->claim[0].node) &&
-        (vm_own_way(d, vm) == OP_NONE || (vm->claim[0].obs == OBS_RUNNING && !vm_moves_saved(d->s, vm)));
+    bool off = vm->claims == 1 && live_has_no_target(d, vm->claim[0].node) &&
+               (vm_preferred_move_kind(d, vm) == OP_NONE ||
+                (vm->claim[0].obs == OBS_RUNNING && !vm_moves_saved(d->s, vm)));
     bool failed = vm->error[0] != '\0'; /* a cancelled migration leaves no error */
 
-    if (vm_is_last_copy(d->s, vm, NULL)) {
+    if (vm_holds_last_copy(d->s, vm, NULL)) {
         return "a disk image was deleted or replaced, and only the running VM still has its data (D11)";
     }
     if (vm->fixed[0] != '\0') {
@@ -217,8 +219,8 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
     if (vm->set.migration == MIG_NONE && (vm->tries == 0 || !failed)) {
         return "migration=none";
     }
-    if (vm->claims != 0 && member_obstacle(d->s, vm) != NULL) {
-        return member_obstacle(d->s, vm);
+    if (vm->claims != 0 && member_live_obstacle(d->s, vm) != NULL) {
+        return member_live_obstacle(d->s, vm);
     }
     if (vm_stuck_live(vm) != NULL && !failed) {
         return vm_stuck_live(vm);
@@ -243,7 +245,7 @@ static const char *drain_obstacle(const struct decide *d, const struct vm *vm)
 
 /* Whether the VM can leave soon, because a VM in its 'together' rule is being shut down and will no longer
  * hold it. If the host is going down, a shutdown that begins in this round counts too. */
-static bool follows_soon(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool partner_is_stopping(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     struct vm *group[RULE_VMS_MAX];
     unsigned n = place_group((struct vm *)(uintptr_t)vm, group);
@@ -260,12 +262,12 @@ static bool follows_soon(const struct decide *d, const struct vm *vm, const stru
     return false;
 }
 
-enum op_kind drain_next(const struct decide *d, const struct vm *vm, const struct op *drain, uint32_t *to,
-                        bool *soon, char why[TEXT_SIZE])
+enum op_kind drain_plan_vm(const struct decide *d, const struct vm *vm, const struct op *drain, uint32_t *to,
+                           bool *soon, char why[TEXT_SIZE])
 {
     enum op_kind kind = drain_kind(d, vm, drain);
     const struct place p = {.avoid = NODE_BIT(drain->node),
-                            .tried = drain_tried(d, vm, drain),
+                            .tried = drain_failed_targets(d, vm, drain),
                             .need_room = true,
                             .alone = kind == OP_STOP};
 
@@ -287,8 +289,8 @@ enum op_kind drain_next(const struct decide *d, const struct vm *vm, const struc
     if (*to != 0) {
         return kind;
     }
-    *soon = *soon || (kind != OP_STOP && vm->rules > 0 && follows_soon(d, vm, drain));
-    return (drain->phase != DRAIN_HOST_STAYS || rolling_owns(d->s, drain)) && !*soon &&
+    *soon = *soon || (kind != OP_STOP && vm->rules > 0 && partner_is_stopping(d, vm, drain));
+    return (drain->phase != DRAIN_HOST_STAYS || rolling_owns_drain(d->s, drain)) && !*soon &&
                    drain_may_shut_down(d, vm, drain)
                ? OP_STOP
                : OP_NONE;
@@ -296,7 +298,7 @@ enum op_kind drain_next(const struct decide *d, const struct vm *vm, const struc
 
 /* Whether the VM is shut down because its host is going down, even if another node cannot report on the
  * VM. */
-static bool ends_with_host(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool stops_with_host(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct claim *c = vm_claim(vm, drain->node);
 
@@ -306,7 +308,7 @@ static bool ends_with_host(const struct decide *d, const struct vm *vm, const st
 
 bool drain_blocked(struct decide *d, const struct vm *vm, const struct op *drain)
 {
-    const struct place p = {.avoid = NODE_BIT(drain->node), .tried = drain_tried(d, vm, drain)};
+    const struct place p = {.avoid = NODE_BIT(drain->node), .tried = drain_failed_targets(d, vm, drain)};
     uint32_t to, unheard = vm_unheard(d, vm);
     bool soon = false;
     char why[TEXT_SIZE];
@@ -314,24 +316,24 @@ bool drain_blocked(struct decide *d, const struct vm *vm, const struct op *drain
     if (vm->op != 0 || vm->job != 0) {
         return false;
     }
-    if (unheard != 0 && ends_with_host(d, vm, drain)) {
+    if (unheard != 0 && stops_with_host(d, vm, drain)) {
         return false;
     }
     if (unheard != 0) {
         decide_note(d, "node '%s': %s", decide_node_name(d, unheard), decide_unheard_text(d, unheard, why));
         return true;
     }
-    if (drain_gives_up(d, vm, drain)) {
+    if (drain_vm_starts_nowhere(d, vm, drain)) {
         bool goes = place_choose(d, vm, &p, &soon, why) != 0 || soon;
 
         decide_note(d, "%s", why);
         return !goes;
     }
-    if (half_stays(vm) || (vm->claims == 0 && vm->tries >= DRAIN_TRIES && vm_comes_back(vm))) {
+    if (vm_stays_unresolved(vm) || (vm->claims == 0 && vm->tries >= DRAIN_TRIES && vm_comes_back(vm))) {
         decide_note(d, "%s", drain_obstacle(d, vm));
         return true;
     }
-    if ((vm->claims != 0 ? drain_next(d, vm, drain, &to, &soon, why) != OP_NONE
+    if ((vm->claims != 0 ? drain_plan_vm(d, vm, drain, &to, &soon, why) != OP_NONE
                          : place_of(d, vm, &p, &soon, why) != 0) ||
         soon) {
         return false;
@@ -340,21 +342,21 @@ bool drain_blocked(struct decide *d, const struct vm *vm, const struct op *drain
     return true;
 }
 
-void drain_torn(struct decide *d, const struct vm *vm)
+void drain_stop_ambiguous_vm(struct decide *d, const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->claims && !vm->wait; i++) {
         const struct op *drain = decide_node_op(d, vm->claim[i].node, OP_DRAIN);
 
-        if (drain != NULL && ends_with_host(d, vm, drain)) {
-            (void)decide_emit_begin(d, vm, OP_STOP, drain->id, drain->node, 0, HOST_ENDS_IT);
+        if (drain != NULL && stops_with_host(d, vm, drain)) {
+            (void)decide_emit_begin(d, vm, OP_STOP, drain->id, drain->node, 0, HOST_SHUTDOWN_REASON);
             return;
         }
     }
 }
 
 /* Returns the reason why drain_kind() chose this kind of migration, for the operation's description. */
-static const char *way_ground(const struct decide *d, const struct vm *vm, const struct op *drain,
-                              enum op_kind kind)
+static const char *method_reason(const struct decide *d, const struct vm *vm, const struct op *drain,
+                                 enum op_kind kind)
 {
     if (vm->claim[0].obs != OBS_RUNNING) {
         return "because the VM is paused";
@@ -367,7 +369,7 @@ static const char *way_ground(const struct decide *d, const struct vm *vm, const
         return kind == OP_LIVE ? "together with its exclusive volume"
                                : "because the VM's exclusive volume must move with it";
     }
-    if (kind == OP_QUICK && live_leads_nowhere(d, drain->node)) {
+    if (kind == OP_QUICK && live_has_no_target(d, drain->node)) {
         return d->s->opt.migration_transport == MEMORY_BY_TLS
                    ? "because live migration is disabled or nodes lack TLS certificates"
                    : "because live migration is disabled";
@@ -375,12 +377,12 @@ static const char *way_ground(const struct decide *d, const struct vm *vm, const
     if (kind != drain_usual_kind(d, vm, drain)) {
         return "because live migration would miss the drain deadline";
     }
-    if (kind != drain_way(d, vm, drain)) {
+    if (kind != drain_requested_kind(d, vm, drain)) {
         return kind == OP_QUICK      ? "because live migration failed"
                : member_must_run(vm) ? "because the VM is in a guest cluster"
                                      : "because the VM cannot be saved";
     }
-    if (kind != vm_own_way(d, vm)) {
+    if (kind != vm_preferred_move_kind(d, vm)) {
         return "as requested for this drain";
     }
     return vm->set.migration == MIG_AUTO ? "because of the VM's priority"
@@ -389,7 +391,7 @@ static const char *way_ground(const struct decide *d, const struct vm *vm, const
 
 /* Whether o is this drain, or an unfinished drain of the same node that the host's shutdown replaced with
  * it. */
-static bool is_or_was(const struct op *o, const struct op *drain)
+static bool is_same_or_replaced_drain(const struct op *o, const struct op *drain)
 {
     return o != NULL && (o->id == drain->id || (o->kind == OP_DRAIN && o->node == drain->node &&
                                                 o->state == OPS_CANCELLED && !o->cancel));
@@ -405,7 +407,7 @@ static bool is_shut_down_by(const struct decide *d, const struct vm *vm, const s
 
         if (o->state == OPS_DONE && (o->kind == OP_STOP || o->kind == OP_START) &&
             strcmp(o->subject, vm->name) == 0) {
-            shut = o->kind == OP_STOP && is_or_was(state_op(d->s, o->parent), drain);
+            shut = o->kind == OP_STOP && is_same_or_replaced_drain(state_op(d->s, o->parent), drain);
         }
     }
     return shut;
@@ -413,7 +415,7 @@ static bool is_shut_down_by(const struct decide *d, const struct vm *vm, const s
 
 /* Restarts a VM that the drain shut down, even though high availability has been paused since. This start
  * is part of the operator's drain, not a recovery (L1, N4). Returns whether the start began. */
-static bool starts_again(struct decide *d, const struct vm *vm, const struct op *drain)
+static bool restart_while_disarmed(struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct place p = {.need_room = true};
     char why[TEXT_SIZE], text[TEXT_SIZE];
@@ -443,17 +445,17 @@ void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
     bool soon;
     uint32_t to;
 
-    if (vm->claims == 0 && starts_again(d, vm, drain)) {
+    if (vm->claims == 0 && restart_while_disarmed(d, vm, drain)) {
         return;
     }
     if (vm->claims == 0) {
-        if (!vm_comes_back(vm) || d->s->disarm.index != 0 || drain_gives_up(d, vm, drain) ||
+        if (!vm_comes_back(vm) || d->s->disarm.index != 0 || drain_vm_starts_nowhere(d, vm, drain) ||
             place_back(d, vm, vm->owner, 0) == 0) { /* otherwise the VM may have to start on this node */
             decide_assign(d, vm, NULL, drain->node, 0, drain->id);
         }
         return;
     }
-    kind = drain_next(d, vm, drain, &to, &soon, why);
+    kind = drain_plan_vm(d, vm, drain, &to, &soon, why);
     if (kind == OP_NONE) {
         decide_note(
             d, soon ? "the VM must leave node '%s', but %s" : "the VM is blocking the drain of node '%s': %s",
@@ -470,11 +472,11 @@ void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
         if (to != 0) {
             place_take(d, vm, to); /* reserve the capacity, so that no other VM is stopped for it (L1) */
         }
-        drain_say_when(
+        drain_add_forecast(
             d, vm, drain,
             decide_emit_begin(
                 d, vm, kind, drain->id, drain->node, to,
-                drain->phase != DRAIN_HOST_STAYS ? HOST_ENDS_IT
+                drain->phase != DRAIN_HOST_STAYS ? HOST_SHUTDOWN_REASON
                 : drain_usual_kind(d, vm, drain) != OP_STOP
                     ? "shutting down the VM, because the drain of its node would otherwise miss the deadline"
                     : "shutting down the VM, because its node is being drained and the VM cannot be "
@@ -482,6 +484,7 @@ void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain)
         return;
     }
     text_format(text, sizeof text, "the node is being drained, and the VM is moved by %s %s; %s",
-                kind == OP_LIVE ? "live migration" : "quick migration", way_ground(d, vm, drain, kind), why);
-    drain_say_when(d, vm, drain, decide_emit_begin(d, vm, kind, drain->id, drain->node, to, text));
+                kind == OP_LIVE ? "live migration" : "quick migration", method_reason(d, vm, drain, kind),
+                why);
+    drain_add_forecast(d, vm, drain, decide_emit_begin(d, vm, kind, drain->id, drain->node, to, text));
 }

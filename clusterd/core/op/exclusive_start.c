@@ -3,7 +3,7 @@
 #include "core/op/op.h"
 
 /* Returns the node that a VM of the group is already migrating to, including this round's decisions, or 0. */
-static uint32_t begun_towards(const struct decide *d, const struct volume_group *g, uint32_t from)
+static uint32_t group_migration_target(const struct decide *d, const struct volume_group *g, uint32_t from)
 {
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
@@ -46,11 +46,11 @@ static uint32_t target_without_slot(struct decide *d, const struct vm *vm, const
 }
 
 /* Returns true, with the reason in `why`, if the group's volumes and VMs cannot leave the node live. */
-static bool cannot_leave(const struct decide *d, const struct volume_group *g, const struct vm *vm,
-                         bool begun, char why[TEXT_SIZE])
+static bool group_cannot_leave_live(const struct decide *d, const struct volume_group *g, const struct vm *vm,
+                                    bool begun, char why[TEXT_SIZE])
 {
     uint32_t from = vm->claim[0].node;
-    const struct vm *stayer = volume_group_stayer(d->s, g, from);
+    const struct vm *stayer = volume_group_staying_vm(d->s, g, from);
 
     for (unsigned i = 0; i < g->volumes; i++) {
         if (g->volume[i]->held != NODE_BIT(from)) {
@@ -64,12 +64,12 @@ static bool cannot_leave(const struct decide *d, const struct volume_group *g, c
                     stayer->name);
         return true;
     }
-    return exclusive_bars_live(d->s, vm, MIG_LIVE, why);
+    return exclusive_prevents_live(d->s, vm, MIG_LIVE, why);
 }
 
 /* Checks that the target can take all VMs of the group before the first one leaves. Otherwise fails the
  * operation. */
-static bool all_fit(struct decide *d, const struct volume_group *g, const struct op *o, uint32_t to)
+static bool group_fits_target(struct decide *d, const struct volume_group *g, const struct op *o, uint32_t to)
 {
     const struct place p = {.need_room = false};
     char reason[TEXT_SIZE], why[TEXT_SIZE];
@@ -91,7 +91,7 @@ static bool all_fit(struct decide *d, const struct volume_group *g, const struct
 }
 
 /* Prefixes `why`, which explains the choice of node, with the migration method and its reason. */
-static void explain(const struct volume_group *g, const char *method, char why[TEXT_SIZE])
+static void prefix_method_reason(const struct volume_group *g, const char *method, char why[TEXT_SIZE])
 {
     char choice[TEXT_SIZE];
 
@@ -106,12 +106,12 @@ uint32_t exclusive_live_target(struct decide *d, const struct vm *vm, const stru
     uint32_t to;
 
     volume_group_of(d->s, vm_exclusive(d->s, vm), &g);
-    to = begun_towards(d, &g, vm->claim[0].node);
+    to = group_migration_target(d, &g, vm->claim[0].node);
     if (d->s->level < EXCLUSIVE_MOVE_LEVEL) {
         decide_op_failed(d, o, "not all nodes support live migration on an exclusive volume yet");
         return 0;
     }
-    if (cannot_leave(d, &g, vm, to != 0, why)) {
+    if (group_cannot_leave_live(d, &g, vm, to != 0, why)) {
         decide_op_failed(d, o, why);
         return 0;
     }
@@ -119,10 +119,10 @@ uint32_t exclusive_live_target(struct decide *d, const struct vm *vm, const stru
         to = target_without_slot(d, vm, o, to, why);
     } else {
         to = move_target(d, vm, o, vm->claim[0].node, why);
-        to = to != 0 && all_fit(d, &g, o, to) ? to : 0;
+        to = to != 0 && group_fits_target(d, &g, o, to) ? to : 0;
     }
     if (to != 0) {
-        explain(&g, "the VM is paused until the target has mounted it (D13)", why);
+        prefix_method_reason(&g, "the VM is paused until the target has mounted it (D13)", why);
     }
     return to;
 }
@@ -142,11 +142,11 @@ uint32_t exclusive_quick_target(struct decide *d, const struct vm *vm, const str
         return to;
     }
     to = move_target(d, vm, o, vm->claim[0].node, why);
-    if (exclusive_bars_live(d->s, vm, MIG_AUTO, reason)) {
+    if (exclusive_prevents_live(d->s, vm, MIG_AUTO, reason)) {
         text_format(method, sizeof method, "the VM is saved on it (no live migration: %.200s)", reason);
     }
     if (to != 0) {
-        explain(&g, method, why);
+        prefix_method_reason(&g, method, why);
     }
     return to;
 }
@@ -159,8 +159,8 @@ bool exclusive_drains_live(const struct decide *d, const struct vm *vm)
     bool wanted = mode == MIG_LIVE;
     struct volume_group g;
 
-    if (d->s->level < EXCLUSIVE_MOVE_LEVEL || mode == MIG_QUICK || live_leads_nowhere(d, from) ||
-        exclusive_bars_live(d->s, vm, MIG_AUTO, NULL)) {
+    if (d->s->level < EXCLUSIVE_MOVE_LEVEL || mode == MIG_QUICK || live_has_no_target(d, from) ||
+        exclusive_prevents_live(d->s, vm, MIG_AUTO, NULL)) {
         return false;
     }
     volume_group_of(d->s, vm_exclusive(d->s, vm), &g);

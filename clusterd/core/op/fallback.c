@@ -7,7 +7,8 @@
 #define FALLBACK_LEVEL 7 /* below this level, only a busy VM falls back */
 
 /* Returns the most specific setting or option that requests the fallback, or NULL. */
-static const char *asked_by(const struct state *s, const struct vm *vm, const struct op *parent, bool busy)
+static const char *fallback_requested_by(const struct state *s, const struct vm *vm, const struct op *parent,
+                                         bool busy)
 {
     if (s->level >= FALLBACK_LEVEL && parent != NULL && strcmp(parent->blocked, "quick") == 0) {
         return "--blocked quick";
@@ -43,10 +44,10 @@ const char *fallback_cause(const struct state *s, const struct vm *vm, const str
         ((parent != NULL && parent_forbids(parent)) || vm_lost_volume(s, vm, o->from) != NULL)) {
         return NULL;
     }
-    return asked_by(s, vm, parent, busy);
+    return fallback_requested_by(s, vm, parent, busy);
 }
 
-static bool agent_says(const struct event *result, const char *key, const char *value)
+static bool result_has_value(const struct event *result, const char *key, const char *value)
 {
     const char *said = event_get(result, key);
 
@@ -58,8 +59,8 @@ static bool agent_says(const struct event *result, const char *key, const char *
 static bool failed_for_certain(const struct event *result)
 {
     return result->obs == OBS_RUNNING &&
-           (agent_says(result, "stayed", "yes") || agent_says(result, "begun", "no") ||
-            agent_says(result, "switched", "no"));
+           (result_has_value(result, "stayed", "yes") || result_has_value(result, "begun", "no") ||
+            result_has_value(result, "switched", "no"));
 }
 
 bool fallback_to_quick(struct apply *a, const struct vm *vm, const struct job *j, const char *why)

@@ -9,7 +9,7 @@
 #include "core/volume/lost_path.h"
 #include "core/op/op.h"
 
-static int order(struct apply *a, struct node *n)
+static int start_fence_op(struct apply *a, struct node *n)
 {
     if (op_begin_node(a, n, OP_FENCE) == NULL) {
         return a->out->rc;
@@ -39,7 +39,7 @@ static int reject_unverified(struct apply *a, const struct node *n)
     return RC_REFUSED;
 }
 
-static int begin(struct apply *a)
+static int fence_op_begin(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
 
@@ -62,7 +62,7 @@ static int begin(struct apply *a)
         advise(a, "stop the node's VMs, then power off the host manually");
         return RC_REFUSED;
     }
-    return order(a, n);
+    return start_fence_op(a, n);
 }
 
 static int decided_for_libvirt(struct apply *a, struct node *n)
@@ -73,12 +73,12 @@ static int decided_for_libvirt(struct apply *a, struct node *n)
         return reject(a, RC_REFUSED, "node '%s' cannot be fenced for a hung libvirtd: %s (N6)", n->name, why);
     }
     state_touch(a->s, NULL);
-    return order(a, n);
+    return start_fence_op(a, n);
 }
 
 /* Begins a fence that the cluster has decided on: for a hung libvirtd (N6), or after storage loss, once
  * only the stalled VMs remain on the node (D8). */
-static int decided(struct apply *a)
+static int fence_op_decided(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     const struct op *drain = n != NULL ? state_op(a->s, n->op) : NULL;
@@ -90,19 +90,20 @@ static int decided(struct apply *a)
     if (a->s->level >= event_level(EV_NODE_LIBVIRT) && event_get(a->e, "cause") != NULL) {
         return decided_for_libvirt(a, n);
     }
-    if (drain == NULL || (drain->flags & a->e->flags & EVF_LOSS) == 0 || !loss_allows(a->s, n, true, why)) {
+    if (drain == NULL || (drain->flags & a->e->flags & EVF_LOSS) == 0 ||
+        !loss_allows_evacuation(a->s, n, true, why)) {
         return reject(a, RC_REFUSED,
                       "node '%s' has lost access to its storage, but cannot be fenced now: %s (D8)", n->name,
                       why);
     }
-    if (order(a, n) == 0) {
+    if (start_fence_op(a, n) == 0) {
         state_touch(a->s, NULL);
         op_end_of_node(a, n->id, OP_DRAIN, OPS_DONE, NULL);
     }
     return a->out->rc;
 }
 
-static void ended(struct apply *a, const struct op *o)
+static void fence_op_ended(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -110,13 +111,13 @@ static void ended(struct apply *a, const struct op *o)
         n->fence_wanted = false; /* whatever the outcome, the node may now rejoin */
     }
     if ((o->flags & EVF_LOSS) != 0 && o->state == OPS_FAILED) {
-        loss_fence_fails(a->s, o->node);
+        loss_delay_next_fence(a->s, o->node);
     }
 }
 
 /* Fails the operation if fencing cannot succeed (L2). The cluster then keeps trying to fence an
  * unreachable node, and lets a reachable one rejoin. */
-static void next(struct decide *d, const struct op *o)
+static void fence_op_next(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
     char why[TEXT_SIZE];
@@ -135,5 +136,8 @@ static void next(struct decide *d, const struct op *o)
     }
 }
 
-const struct op_driver op_fence = {
-    .command = EV_CMD_NODE_FENCE, .begin = begin, .decided = decided, .ended = ended, .next = next};
+const struct op_driver op_fence = {.command = EV_CMD_NODE_FENCE,
+                                   .begin = fence_op_begin,
+                                   .decided = fence_op_decided,
+                                   .ended = fence_op_ended,
+                                   .next = fence_op_next};

@@ -3,7 +3,7 @@
 #include "core/fence/verify.h"
 #include "core/op/op.h"
 
-static int begin(struct apply *a)
+static int fence_test_begin(struct apply *a)
 {
     struct op *o;
 
@@ -18,14 +18,14 @@ static int begin(struct apply *a)
     return 0;
 }
 
-static void ended(struct apply *a, const struct op *o)
+static void fence_test_ended(struct apply *a, const struct op *o)
 {
     if (o->state != OPS_CANCELLED) {
         fence_note(a, o->subject, o->error);
     }
 }
 
-static void failed(struct apply *a, struct op *o, const struct job *j, const char *why)
+static void fail_fence_test(struct apply *a, struct op *o, const struct job *j, const char *why)
 {
     char text[TEXT_SIZE];
 
@@ -36,21 +36,21 @@ static void failed(struct apply *a, struct op *o, const struct job *j, const cha
 
 /* Handles the status from a disk fence device, for which ON means that the node can write to the disks
  * (D7). */
-static void keys_told(struct apply *a, struct op *o, const struct job *j, enum power said)
+static void handle_key_status(struct apply *a, struct op *o, const struct job *j, enum power said)
 {
     const struct fence_device *f = state_fence(a->s, o->subject);
 
     if (said == POWER_OFF && (f->keyed & NODE_BIT(j->to)) != 0) {
-        failed(
+        fail_fence_test(
             a, o, j,
             WORDING(a->s,
                     "the node's reservation key is missing from its disks and will be registered again (D7)",
                     "D7: its disks have lost the key that it had registered; it does so again"));
         disk_fence_keys_lost(a, f->name);
     } else if (said == POWER_OFF && (f->failed & NODE_BIT(j->to)) != 0) {
-        failed(a, o, j,
-               WORDING(a->s, "the node's reservation key is not registered on the disks (D7)",
-                       "D7: its key is not registered with the disks"));
+        fail_fence_test(a, o, j,
+                        WORDING(a->s, "the node's reservation key is not registered on the disks (D7)",
+                                "D7: its key is not registered with the disks"));
     } else {
         o->tried |= NODE_BIT(j->to);
     }
@@ -58,22 +58,23 @@ static void keys_told(struct apply *a, struct op *o, const struct job *j, enum p
 
 /* Handles one status report. If the device reports an online node as OFF, it controls another machine
  * (S1). */
-static void power(struct apply *a, struct op *o, const struct job *j, enum power said, const char *why)
+static void fence_test_power_result(struct apply *a, struct op *o, const struct job *j, enum power said,
+                                    const char *why)
 {
     const struct node *n = state_node(a->s, j->to);
     struct fence_device *f = state_fence(a->s, o->subject);
 
     if (f != NULL && said != POWER_UNKNOWN) {
-        fence_saw(a, f, j->to, j->id, said == POWER_ON); /* may verify the device (N5) */
+        fence_record_status(a, f, j->to, j->id, said == POWER_ON); /* may verify the device (N5) */
     }
     if (said == POWER_UNKNOWN) {
-        failed(a, o, j, why);
+        fail_fence_test(a, o, j, why);
     } else if (a->s->level < 2) {
         op_finish(a, o, OPS_DONE, NULL);
-    } else if (f != NULL && fence_cuts_disks(a->s, f)) {
-        keys_told(a, o, j, said);
+    } else if (f != NULL && fence_blocks_disks(a->s, f)) {
+        handle_key_status(a, o, j, said);
     } else if (said == POWER_OFF && n != NULL && n->state == NODE_ONLINE && node_has_come(a->s, n)) {
-        failed(
+        fail_fence_test(
             a, o, j,
             WORDING(
                 a->s,
@@ -84,7 +85,7 @@ static void power(struct apply *a, struct op *o, const struct job *j, enum power
     }
 }
 
-static void next(struct decide *d, const struct op *o)
+static void fence_test_next(struct decide *d, const struct op *o)
 {
     const struct fence_device *f = state_fence(d->s, o->subject);
 
@@ -97,5 +98,8 @@ static void next(struct decide *d, const struct op *o)
     }
 }
 
-const struct op_driver op_fence_test = {
-    .command = EV_CMD_FENCE_TEST, .begin = begin, .ended = ended, .power = power, .next = next};
+const struct op_driver op_fence_test = {.command = EV_CMD_FENCE_TEST,
+                                        .begin = fence_test_begin,
+                                        .ended = fence_test_ended,
+                                        .power = fence_test_power_result,
+                                        .next = fence_test_next};

@@ -4,19 +4,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LANES_MAX 64
-#define TYPICAL   12 /* VMs in the simulated drain of forecast_lanes() */
+#define LANES_MAX  64
+#define SAMPLE_VMS 12 /* VMs in the simulated drain of forecast_best_parallelism() */
 
 /* A simulated move that is in progress. */
-struct flight {
-    struct leaving *v;
+struct active_move {
+    struct leaving_vm *v;
     uint64_t ms;  /* remaining fixed overhead, which precedes the transfer */
     uint64_t kib; /* remaining memory to transfer */
 };
 
 /* Returns the net progress of one migration among `sending`, in KiB/s. This is at least a tenth of its
  * bandwidth share, because a guest that dirties memory too fast is throttled. */
-static uint64_t gain_kib_s(const struct exit_line *l, const struct leaving *v, unsigned sending)
+static uint64_t net_rate_kib_s(const struct exit_capacity *l, const struct leaving_vm *v, unsigned sending)
 {
     uint64_t share = l->kib_s / (sending > 0 ? sending : 1), least;
 
@@ -25,14 +25,15 @@ static uint64_t gain_kib_s(const struct exit_line *l, const struct leaving *v, u
     return share > v->dirty_kib_s + least ? share - v->dirty_kib_s : least;
 }
 
-static uint64_t left_ms(const struct exit_line *l, const struct flight *f, unsigned sending)
+static uint64_t phase_remaining_ms(const struct exit_capacity *l, const struct active_move *f,
+                                   unsigned sending)
 {
-    uint64_t gain = gain_kib_s(l, f->v, sending);
+    uint64_t gain = net_rate_kib_s(l, f->v, sending);
 
     return f->ms > 0 ? f->ms : (f->kib * 1000 + gain - 1) / gain;
 }
 
-static unsigned count_sending(const struct flight *f, unsigned n)
+static unsigned count_sending(const struct active_move *f, unsigned n)
 {
     unsigned sending = 0;
 
@@ -43,22 +44,22 @@ static unsigned count_sending(const struct flight *f, unsigned n)
 }
 
 /* Advances the simulation until some move finishes its overhead or its transfer. Returns the elapsed time. */
-static uint64_t fly(const struct exit_line *l, struct flight *f, unsigned n)
+static uint64_t advance_moves(const struct exit_capacity *l, struct active_move *f, unsigned n)
 {
     unsigned sending = count_sending(f, n);
     uint64_t ms = UINT64_MAX;
 
     for (unsigned i = 0; i < n; i++) {
-        uint64_t left = left_ms(l, &f[i], sending);
+        uint64_t left = phase_remaining_ms(l, &f[i], sending);
 
         ms = left < ms ? left : ms;
     }
     for (unsigned i = 0; i < n; i++) {
-        uint64_t sent = gain_kib_s(l, f[i].v, sending) * ms / 1000 + 1;
+        uint64_t sent = net_rate_kib_s(l, f[i].v, sending) * ms / 1000 + 1;
 
         if (f[i].ms > 0) {
             f[i].ms -= ms;
-        } else if (left_ms(l, &f[i], sending) <= ms) {
+        } else if (phase_remaining_ms(l, &f[i], sending) <= ms) {
             f[i].kib = 0;
         } else {
             f[i].kib -= sent < f[i].kib ? sent : f[i].kib - 1;
@@ -67,30 +68,30 @@ static uint64_t fly(const struct exit_line *l, struct flight *f, unsigned n)
     return ms;
 }
 
-static struct flight begin(const struct exit_line *l, struct leaving *v)
+static struct active_move begin_move(const struct exit_capacity *l, struct leaving_vm *v)
 {
-    struct flight f = {v, v->takes_ms[v->way], v->way == WAY_LIVE ? v->kib : 0};
+    struct active_move f = {v, v->takes_ms[v->way], v->way == WAY_LIVE ? v->kib : 0};
     uint64_t gone = v->gone_ms, sent;
 
     if (gone < f.ms) {
         f.ms -= gone;
         return f;
     }
-    sent = gain_kib_s(l, v, l->lanes) * (gone - f.ms) / 1000;
+    sent = net_rate_kib_s(l, v, l->lanes) * (gone - f.ms) / 1000;
     f.ms = 0;
     f.kib = sent < f.kib ? f.kib - sent : 0;
     return f;
 }
 
-static uint32_t clip(uint64_t ms)
+static uint32_t clamp_ms(uint64_t ms)
 {
     return ms < FORECAST_NEVER ? (uint32_t)ms : FORECAST_NEVER - 1;
 }
 
-uint32_t forecast(struct leaving *v, unsigned n, const struct exit_line *l)
+uint32_t forecast_end_times(struct leaving_vm *v, unsigned n, const struct exit_capacity *l)
 {
     unsigned lanes = l->lanes < 1 ? 1 : l->lanes > LANES_MAX ? LANES_MAX : l->lanes, flying = 0, next = 0;
-    struct flight f[LANES_MAX];
+    struct active_move f[LANES_MAX];
     uint64_t now = 0, last = 0;
 
     while (next < n || flying > 0) {
@@ -100,44 +101,45 @@ uint32_t forecast(struct leaving *v, unsigned n, const struct exit_line *l)
                 v[next].end_ms = v[next].takes_ms[WAY_STOP];
                 last = v[next].end_ms > last ? v[next].end_ms : last;
             } else if (v[next].way != WAY_STAY) {
-                f[flying++] = begin(l, &v[next]);
+                f[flying++] = begin_move(l, &v[next]);
             }
         }
-        now += flying > 0 ? fly(l, f, flying) : 0;
+        now += flying > 0 ? advance_moves(l, f, flying) : 0;
         for (unsigned i = 0; i < flying;) {
             if (f[i].ms > 0 || f[i].kib > 0) {
                 i++;
                 continue;
             }
-            f[i].v->end_ms = clip(now);
+            f[i].v->end_ms = clamp_ms(now);
             last = now > last ? now : last;
             f[i] = f[--flying];
         }
     }
-    return clip(last);
+    return clamp_ms(last);
 }
 
 /* ---- meeting a deadline ---- */
 
-struct change {
-    struct leaving *v;
-    enum exit_way was, way;
+struct method_change {
+    struct leaving_vm *v;
+    enum exit_method was, way;
     uint64_t wins_ms, costs_ms;
 };
 
 /* Returns how long the VM takes to leave by this method, without waiting for a migration slot. */
-static uint32_t alone_ms(const struct leaving *v, enum exit_way way, const struct exit_line *l)
+static uint32_t duration_alone_ms(const struct leaving_vm *v, enum exit_method way,
+                                  const struct exit_capacity *l)
 {
-    return way == WAY_STAY
-               ? FORECAST_NEVER
-               : clip(v->takes_ms[way] + (way == WAY_LIVE ? v->kib * 1000 / gain_kib_s(l, v, l->lanes) : 0));
+    return way == WAY_STAY ? FORECAST_NEVER
+                           : clamp_ms(v->takes_ms[way] +
+                                      (way == WAY_LIVE ? v->kib * 1000 / net_rate_kib_s(l, v, l->lanes) : 0));
 }
 
 /* Sorts changes by time saved per added downtime, best first. On a tie the later VM comes first, because
  * it has the lower priority. */
 static int change_cmp(const void *a, const void *b)
 {
-    const struct change *x = a, *y = b;
+    const struct method_change *x = a, *y = b;
     uint64_t left = x->wins_ms * y->costs_ms, right = y->wins_ms * x->costs_ms;
 
     if (left != right) {
@@ -146,40 +148,43 @@ static int change_cmp(const void *a, const void *b)
     return x->v > y->v ? -1 : x->v < y->v;
 }
 
-static unsigned late(struct leaving *v, unsigned n, const struct exit_line *l, uint32_t within_ms)
+static unsigned count_late(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
+                           uint32_t within_ms)
 {
     unsigned count = 0;
 
-    (void)forecast(v, n, l);
+    (void)forecast_end_times(v, n, l);
     for (unsigned i = 0; i < n; i++) {
         count += v[i].end_ms > within_ms;
     }
     return count;
 }
 
-static unsigned late_with(struct leaving *v, unsigned n, const struct exit_line *l, uint32_t within_ms,
-                          const struct change *c, unsigned changes, unsigned some)
+static unsigned count_late_with_changes(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
+                                        uint32_t within_ms, const struct method_change *c, unsigned changes,
+                                        unsigned some)
 {
     for (unsigned i = 0; i < changes; i++) {
         c[i].v->way = i < some ? c[i].way : c[i].was;
     }
-    return late(v, n, l, within_ms);
+    return count_late(v, n, l, within_ms);
 }
 
 /* Lists the VMs that have not begun to move, may use `way`, and would leave sooner with it. Returns their
  * number. */
-static unsigned list_changes(struct leaving *v, unsigned n, const struct exit_line *l, enum exit_way way,
-                             struct change *c)
+static unsigned list_changes(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
+                             enum exit_method way, struct method_change *c)
 {
     unsigned changes = 0;
 
     for (unsigned i = 0; i < n; i++) {
-        enum exit_way was = v[i].way;
-        uint32_t now = alone_ms(&v[i], was, l), then = alone_ms(&v[i], way, l);
+        enum exit_method was = v[i].way;
+        uint32_t now = duration_alone_ms(&v[i], was, l), then = duration_alone_ms(&v[i], way, l);
         uint32_t before = v[i].still_ms[was], after = v[i].still_ms[way];
 
         if ((v[i].may & WAY_BIT(way)) != 0 && v[i].gone_ms == 0 && then < now) {
-            c[changes++] = (struct change){&v[i], was, way, now - then, after > before ? after - before : 1};
+            c[changes++] =
+                (struct method_change){&v[i], was, way, now - then, after > before ? after - before : 1};
         }
     }
     return changes;
@@ -187,54 +192,56 @@ static unsigned list_changes(struct leaving *v, unsigned n, const struct exit_li
 
 /* Applies the shortest prefix of the changes that helps as much as all of them. Returns how many VMs are
  * late. */
-static unsigned change_some(struct leaving *v, unsigned n, const struct exit_line *l, uint32_t within_ms,
-                            struct change *c, unsigned changes)
+static unsigned apply_fewest_changes(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
+                                     uint32_t within_ms, struct method_change *c, unsigned changes)
 {
-    unsigned least = late_with(v, n, l, within_ms, c, changes, changes), low = 0, high = changes;
+    unsigned least = count_late_with_changes(v, n, l, within_ms, c, changes, changes), low = 0,
+             high = changes;
 
     while (low < high) {
         unsigned middle = (low + high) / 2;
 
-        if (late_with(v, n, l, within_ms, c, changes, middle) <= least) {
+        if (count_late_with_changes(v, n, l, within_ms, c, changes, middle) <= least) {
             high = middle;
         } else {
             low = middle + 1;
         }
     }
-    return late_with(v, n, l, within_ms, c, changes, high);
+    return count_late_with_changes(v, n, l, within_ms, c, changes, high);
 }
 
-unsigned forecast_in_time(struct leaving *v, unsigned n, const struct exit_line *l, uint32_t within_ms)
+unsigned forecast_meet_deadline(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
+                                uint32_t within_ms)
 {
-    unsigned count = late(v, n, l, within_ms);
-    struct change *c = count > 0 ? malloc(n * sizeof *c) : NULL;
+    unsigned count = count_late(v, n, l, within_ms);
+    struct method_change *c = count > 0 ? malloc(n * sizeof *c) : NULL;
 
-    for (enum exit_way way = WAY_QUICK; way <= WAY_STOP && count > 0 && c != NULL; way++) {
+    for (enum exit_method way = WAY_QUICK; way <= WAY_STOP && count > 0 && c != NULL; way++) {
         unsigned changes = list_changes(v, n, l, way, c);
 
         if (changes > 0) {
             qsort(c, changes, sizeof *c, change_cmp);
-            count = change_some(v, n, l, within_ms, c, changes);
+            count = apply_fewest_changes(v, n, l, within_ms, c, changes);
         }
     }
     free(c);
     return count;
 }
 
-uint32_t forecast_lanes(const struct leaving *typical, const struct exit_line *l)
+uint32_t forecast_best_parallelism(const struct leaving_vm *typical, const struct exit_capacity *l)
 {
-    struct leaving v[TYPICAL];
+    struct leaving_vm v[SAMPLE_VMS];
     uint32_t best = 1, soonest = FORECAST_NEVER;
 
     for (uint32_t lanes = 1; lanes <= LANES_AUTO_MAX; lanes++) {
-        struct exit_line with = *l;
+        struct exit_capacity with = *l;
         uint32_t ms;
 
         with.lanes = lanes;
-        for (unsigned i = 0; i < TYPICAL; i++) {
+        for (unsigned i = 0; i < SAMPLE_VMS; i++) {
             v[i] = *typical;
         }
-        ms = forecast(v, TYPICAL, &with);
+        ms = forecast_end_times(v, SAMPLE_VMS, &with);
         if (ms < soonest - soonest / 20) { /* require a 5% gain for more parallelism */
             soonest = ms;
             best = lanes;

@@ -11,38 +11,39 @@
 #define FORECAST_NEVER UINT32_MAX
 #define LANES_AUTO_MAX 8 /* most simultaneous migrations with migrations_per_node=auto */
 
-enum exit_way { WAY_STAY, WAY_LIVE, WAY_QUICK, WAY_STOP, WAYS };
+enum exit_method { WAY_STAY, WAY_LIVE, WAY_QUICK, WAY_STOP, WAYS };
 #define WAY_BIT(way) (1u << (way))
 
 /* One VM that must leave the node. Arrays of these are in the order in which the VMs leave. */
-struct leaving {
+struct leaving_vm {
     uint64_t kib;            /* memory that a live migration has to send */
     uint32_t dirty_kib_s;    /* dirty page rate; dirtied memory is sent again */
     uint32_t takes_ms[WAYS]; /* duration by method; for WAY_LIVE, without the transfer time */
     uint32_t still_ms[WAYS]; /* downtime by method */
     uint32_t may;            /* WAY_BIT() of each allowed method */
-    enum exit_way way;       /* the chosen method */
+    enum exit_method way;    /* the chosen method */
     uint32_t gone_ms;        /* time since the move began; 0: it has not begun */
     uint32_t end_ms;         /* output: time until the VM has left; FORECAST_NEVER if it stays */
 };
 
 /* The node's capacity for outgoing migrations. */
-struct exit_line {
+struct exit_capacity {
     uint32_t lanes;     /* number of simultaneous migrations */
     uint32_t kib_s;     /* total bandwidth */
     uint32_t one_kib_s; /* highest bandwidth of a single migration */
 };
 
 /* Sets end_ms of each VM. Returns the latest of these times, ignoring VMs that stay. */
-uint32_t forecast(struct leaving *v, unsigned n, const struct exit_line *l);
+uint32_t forecast_end_times(struct leaving_vm *v, unsigned n, const struct exit_capacity *l);
 /*
- * Like forecast(), but switches VMs to a faster method from v[].may if some VM would otherwise miss the
- * deadline. Switches as few as possible, starting with those that save the most time per millisecond of
+ * Like forecast_end_times(), but switches VMs to a faster method from v[].may if some VM would otherwise miss
+ * the deadline. Switches as few as possible, starting with those that save the most time per millisecond of
  * added downtime. Returns the number of VMs that are still late.
  */
-unsigned forecast_in_time(struct leaving *v, unsigned n, const struct exit_line *l, uint32_t within_ms);
+unsigned forecast_meet_deadline(struct leaving_vm *v, unsigned n, const struct exit_capacity *l,
+                                uint32_t within_ms);
 /* Returns the number of simultaneous migrations that empties a node of such VMs soonest. Prefers fewer if
  * the difference is small. */
-uint32_t forecast_lanes(const struct leaving *typical, const struct exit_line *l);
+uint32_t forecast_best_parallelism(const struct leaving_vm *typical, const struct exit_capacity *l);
 
 #endif

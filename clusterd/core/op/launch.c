@@ -8,7 +8,7 @@
 
 #define NO_OTHER "no other node can run the VM"
 
-static bool is_free(const struct decide *d, const struct vm *vm, uint32_t node)
+static bool has_free_start_slot(const struct decide *d, const struct vm *vm, uint32_t node)
 {
     return vm->nodes_lost_in_start > 0
                ? d->starts[node] == 0
@@ -17,17 +17,17 @@ static bool is_free(const struct decide *d, const struct vm *vm, uint32_t node)
 
 bool decide_may_start(const struct decide *d, const struct vm *vm, uint32_t node)
 {
-    return is_free(d, vm, node) && order_lets(d, vm);
+    return has_free_start_slot(d, vm, node) && order_allows_start(d, vm);
 }
 
-static bool start_slot(struct decide *d, const struct vm *vm, uint32_t node)
+static bool take_start_slot(struct decide *d, const struct vm *vm, uint32_t node)
 {
     bool may = decide_may_start(d, vm, node);
 
     if (may) {
         d->starts[node]++;
-        order_take(d, vm);
-    } else if (is_free(d, vm, node) && order_say(d, vm)) {
+        order_reserve_start(d, vm);
+    } else if (has_free_start_slot(d, vm, node) && order_note_wait(d, vm)) {
         return false; /* a VM that waits for its start order does not block the node */
     } else if (vm->nodes_lost_in_start > 0) {
         decide_note(
@@ -53,15 +53,15 @@ void decide_launch(struct decide *d, const struct vm *vm, uint32_t node, const c
     char text[TEXT_SIZE];
 
     place_take(d, vm, node);
-    if (start_slot(d, vm, node)) {
+    if (take_start_slot(d, vm, node)) {
         text_copy(text, sizeof text, why);
-        order_say_without(d->s, vm, text);
-        order_say_ahead(vm, text);
+        order_remark_not_waiting(d->s, vm, text);
+        order_remark_priority(vm, text);
         (void)decide_emit_job(d, vm, kind, node, text);
     }
 }
 
-static bool conflict_waits(struct decide *d, const struct vm *vm)
+static bool waits_for_image_lock(struct decide *d, const struct vm *vm)
 {
     if (!vm->wait || vm->conflicts == 0) {
         return false;
@@ -76,7 +76,7 @@ static bool conflict_waits(struct decide *d, const struct vm *vm)
  * (D9). */
 static bool named_node_waits(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    const struct volume *v = o->to != 0 && !op_own_choice(o) && (o->tried & NODE_BIT(o->to)) == 0
+    const struct volume *v = o->to != 0 && !op_is_automatic(o) && (o->tried & NODE_BIT(o->to)) == 0
                                  ? vm_volume_being_verified(d->s, vm, o->to)
                                  : NULL;
 
@@ -89,7 +89,7 @@ static bool named_node_waits(struct decide *d, const struct vm *vm, const struct
 }
 
 /* Chooses a node and starts the VM there. The VM must have no claims. */
-static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const struct op *o)
+static void launch_inactive_vm(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct place p = {.tried = o->tried, .prefer = o->to, .need_room = true};
     char why[TEXT_SIZE];
@@ -115,16 +115,16 @@ static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const s
                       "high availability is paused; the VM start is retried when the pause ends (N4)");
         return;
     }
-    if (conflict_waits(d, vm) || named_node_waits(d, vm, o)) {
+    if (waits_for_image_lock(d, vm) || named_node_waits(d, vm, o)) {
         return;
     }
     if (vm->unit == 0 && o->to != 0 && !decide_may_start(d, vm, o->to)) {
-        (void)start_slot(d, vm, o->to); /* the node is chosen; this only records why the VM waits */
+        (void)take_start_slot(d, vm, o->to); /* the node is chosen; this only records why the VM waits */
         return;
     }
     node = place_of(d, vm, &p, &soon, why);
     if (node != 0) {
-        decide_launch(d, vm, node, node == o->to && op_own_choice(o) ? o->why : why);
+        decide_launch(d, vm, node, node == o->to && op_is_automatic(o) ? o->why : why);
     } else if ((o->tries > 0 || !soon) &&
                place_back(d, vm, back, o->tried) != 0) { /* the VM is down, so do not wait for another node */
         if (decide_ready(d, back)) {
@@ -140,7 +140,7 @@ static void bring_up_from_nothing(struct decide *d, const struct vm *vm, const s
     }
 }
 
-bool starts_nowhere(const struct decide *d, const struct vm *vm)
+bool vm_cannot_start_now(const struct decide *d, const struct vm *vm)
 {
     const struct place p = {.need_room = true};
     bool soon = false;
@@ -155,7 +155,7 @@ bool starts_nowhere(const struct decide *d, const struct vm *vm)
     return place_of(d, vm, &p, &soon, why) == 0 && !soon && place_back(d, vm, vm->owner, 0) == 0;
 }
 
-void bring_up(struct decide *d, const struct vm *vm, const struct op *o)
+void decide_bring_up(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
 
@@ -164,7 +164,7 @@ void bring_up(struct decide *d, const struct vm *vm, const struct op *o)
     if ((vm->claims == 0 || c->obs != OBS_RUNNING) && vm_waits_for_site(vm, why)) {
         decide_op_failed(d, o, why); /* the replica site may never answer (L2) */
     } else if (vm->claims == 0) {
-        bring_up_from_nothing(d, vm, o);
+        launch_inactive_vm(d, vm, o);
     } else if (c->obs == OBS_RUNNING) {
         decide_op_end(d, o, OPS_DONE, "the VM is running");
     } else if (vm_is_saved(vm)) {
@@ -184,7 +184,7 @@ void bring_up(struct decide *d, const struct vm *vm, const struct op *o)
         if (e != NULL) {
             e->flags = EVF_PAUSED;
         }
-    } else if (o->cancel || !conflict_waits(d, vm)) {
+    } else if (o->cancel || !waits_for_image_lock(d, vm)) {
         (void)decide_emit_job(
             d, vm, JOB_RESUME, c->node,
             "the VM is paused on this node and exists on no other node, so it can be resumed");

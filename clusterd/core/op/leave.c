@@ -23,7 +23,7 @@
 
 #include "common/net_disk.h"
 
-#define ASKS 4 /* attempts in an operator's operation; an automatic one makes only one */
+#define QUERY_ATTEMPTS 4 /* attempts in an operator's operation; an automatic one makes only one */
 
 /* Bits of op->phase. */
 #define RELEASED 1u /* the external host has resumed the VM */
@@ -31,7 +31,7 @@
 
 /* Whether the disk is a block device or network disk that the cluster did not create and so never deletes
  * (D3). */
-static bool is_kept(const struct state *s, const char *disk)
+static bool is_undeletable_disk(const struct state *s, const char *disk)
 {
     const struct volume *v = vm_volume(s, disk);
 
@@ -39,13 +39,13 @@ static bool is_kept(const struct state *s, const char *disk)
            !(storage_can(v, STORAGE_CREATE) && disk_name_is_generated(disk));
 }
 
-/* Appends the names of the disks for which is_kept() is true to `text`. */
-static void list_kept(const struct state *s, const struct vm *vm, char text[TEXT_SIZE])
+/* Appends the names of the disks for which is_undeletable_disk() is true to `text`. */
+static void list_undeletable_disks(const struct state *s, const struct vm *vm, char text[TEXT_SIZE])
 {
     const char *before = "; disks that the cluster did not create are left behind: ";
 
     for (unsigned i = 0; i < vm->disks; i++) {
-        if (is_kept(s, vm->disk[i])) {
+        if (is_undeletable_disk(s, vm->disk[i])) {
             text_format(text + strlen(text), TEXT_SIZE - strlen(text), "%s'%s'", before, vm->disk[i]);
             before = ", ";
         }
@@ -54,7 +54,7 @@ static void list_kept(const struct state *s, const struct vm *vm, char text[TEXT
 
 /* ---- the command ---- */
 
-static int take_networks(struct apply *a, struct vm_away *w)
+static int read_network_mappings(struct apply *a, struct vm_away *w)
 {
     size_t len = 0;
 
@@ -76,7 +76,7 @@ static int take_networks(struct apply *a, struct vm_away *w)
     return 0;
 }
 
-static int take_command(struct apply *a, struct vm_away *w)
+static int read_leave_arguments(struct apply *a, struct vm_away *w)
 {
     const char *uri = event_get(a->e, "uri"), *pool = event_get(a->e, "pool");
 
@@ -91,10 +91,10 @@ static int take_command(struct apply *a, struct vm_away *w)
     w->limit = event_get_u64(a->e, "limit", 0);
     w->keep = event_get(a->e, "keep") != NULL;
     w->check = event_get(a->e, "check") != NULL;
-    return take_networks(a, w);
+    return read_network_mappings(a, w);
 }
 
-static int check(struct apply *a, const struct vm *vm)
+static int check_can_leave(struct apply *a, const struct vm *vm)
 {
     const char *stuck = vm_stuck_live(vm);
 
@@ -119,11 +119,11 @@ static int check(struct apply *a, const struct vm *vm)
         advise(a, "detach the shared disk first: clusterctl vm edit %s", vm->name);
         return RC_REFUSED;
     }
-    if (member_rule(vm) != NULL) { /* this migration would neither take turns nor limit its pause (G1) */
+    if (vm_guests_rule(vm) != NULL) { /* this migration would neither take turns nor limit its pause (G1) */
         (void)reject(a, RC_REFUSED, "VM '%s' is a member of a guest cluster (rule %llu)", vm->name,
-                     (unsigned long long)member_rule(vm)->id);
+                     (unsigned long long)vm_guests_rule(vm)->id);
         advise(a, "take the VM out of that rule first: clusterctl rule remove %llu",
-               (unsigned long long)member_rule(vm)->id);
+               (unsigned long long)vm_guests_rule(vm)->id);
         return RC_REFUSED;
     }
     if (a->s->level < TARGETS_LEVEL &&
@@ -138,20 +138,20 @@ static int check(struct apply *a, const struct vm *vm)
     return stuck == NULL ? 0 : reject(a, RC_REFUSED, "VM '%s': " STUCK, vm->name, WHY_STUCK(vm));
 }
 
-static int begin(struct apply *a)
+static int hand_over_begin(struct apply *a)
 {
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     struct vm_away *w;
     struct op *o;
 
-    if (vm == NULL || vm_not_busy(a, vm) != 0 || check(a, vm) != 0) {
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0 || check_can_leave(a, vm) != 0) {
         return a->out->rc;
     }
     w = calloc(1, sizeof *w);
     if (w == NULL) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
-    o = take_command(a, w) == 0 ? vm_begin(a, vm, OP_LEAVE) : NULL;
+    o = read_leave_arguments(a, w) == 0 ? vm_begin_op(a, vm, OP_LEAVE) : NULL;
     if (o == NULL) {
         free(w);
         return a->out->rc;
@@ -164,15 +164,15 @@ static int begin(struct apply *a)
     if (vm_device(a->s, vm) != NULL) {
         text_copy(o->why, sizeof o->why,
                   "block devices and network disks are copied, because only files can be verified as shared");
-        list_kept(a->s, vm, o->why);
+        list_undeletable_disks(a->s, vm, o->why);
     }
-    vm_begins_anew(vm);
+    vm_reset_failures(vm);
     return 0;
 }
 
 /* ---- jobs ---- */
 
-int check_away(struct apply *a, const struct vm *vm)
+int check_external_job(struct apply *a, const struct vm *vm)
 {
     uint64_t kind = a->e->num;
     enum abroad needs = kind == JOB_HAND_OVER ? ABROAD_NO : kind == JOB_ASK ? ABROAD_GOES : ABROAD_GONE;
@@ -197,7 +197,7 @@ int check_away(struct apply *a, const struct vm *vm)
                                                   : 0;
 }
 
-void away_begins(struct apply *a, struct vm *vm, enum job_kind kind)
+void external_job_begins(struct apply *a, struct vm *vm, enum job_kind kind)
 {
     if (kind == JOB_HAND_OVER && !vm->away->check) { /* committed before the agent starts (H1) */
         vm->abroad = ABROAD_GOES;
@@ -209,7 +209,7 @@ void away_begins(struct apply *a, struct vm *vm, enum job_kind kind)
     }
 }
 
-void away_has_deleted(struct apply *a, struct vm *vm)
+void external_files_deleted(struct apply *a, struct vm *vm)
 {
     struct op *o = state_op(a->s, vm->op);
     const char *stays = event_get(a->e, "stays");
@@ -225,7 +225,7 @@ void away_has_deleted(struct apply *a, struct vm *vm)
     }
 }
 
-static void forget(struct vm *vm)
+static void clear_external_state(struct vm *vm)
 {
     vm->abroad = ABROAD_NO;
     free(vm->away);
@@ -234,21 +234,21 @@ static void forget(struct vm *vm)
     memset(vm->abroad_text, 0, sizeof vm->abroad_text);
 }
 
-static bool is_waste(const struct state *s, const struct kv *kv)
+static bool is_file_to_delete(const struct state *s, const struct kv *kv)
 {
-    return strcmp(kv->key, "behind") == 0 && !is_kept(s, kv->value);
+    return strcmp(kv->key, "behind") == 0 && !is_undeletable_disk(s, kv->value);
 }
 
 /* Schedules the files that the result lists as "behind" for deletion. Only copied files are listed; a file
  * on storage that both sides share now belongs to the external host (D3). */
-void away_note_waste(struct apply *a, struct vm *vm)
+void external_record_leftovers(struct apply *a, struct vm *vm)
 {
     struct vm_copied *file;
     struct vm_copy *c;
     unsigned n = 0, had;
 
     for (unsigned i = 0; i < a->e->kvs; i++) {
-        n += is_waste(a->s, &a->e->kv[i]);
+        n += is_file_to_delete(a->s, &a->e->kv[i]);
     }
     had = vm->copy != NULL ? vm->copy->files : 0; /* files left by an earlier migration */
     if (n == 0 || had + n > COPIES_MAX || (vm->away != NULL && vm->away->keep)) {
@@ -265,7 +265,7 @@ void away_note_waste(struct apply *a, struct vm *vm)
     memset(file + had, 0, n * sizeof *file);
     c->file = file;
     for (unsigned i = 0; i < a->e->kvs; i++) {
-        if (is_waste(a->s, &a->e->kv[i])) {
+        if (is_file_to_delete(a->s, &a->e->kv[i])) {
             text_copy(c->file[c->files].from, PATH_SIZE, a->e->kv[i].value);
             c->file[c->files++].is = COPIED_WASTE;
         }
@@ -286,7 +286,7 @@ static bool result_confirms_hand_over(const struct event *e, const struct job *j
     return j->kind == JOB_ASK && (strcmp(there, "running") == 0 || strcmp(there, "off") == 0);
 }
 
-void away_result(struct apply *a, struct vm *vm, const struct job *j)
+void external_job_result(struct apply *a, struct vm *vm, const struct job *j)
 {
     const char *there = event_get(a->e, "there"), *host = event_get(a->e, "host");
     struct op *o = state_op(a->s, j->op);
@@ -308,7 +308,7 @@ void away_result(struct apply *a, struct vm *vm, const struct job *j)
             WORDING(a->s,
                     "the VM now belongs to a host outside the cluster and is waiting to be resumed there",
                     "it is that host's, and is to run there"));
-        away_note_waste(a, vm);
+        external_record_leftovers(a, vm);
     } else if (vm->abroad == ABROAD_GOES) {
         text_copy(
             vm->abroad_text, sizeof vm->abroad_text,
@@ -328,7 +328,7 @@ void away_result(struct apply *a, struct vm *vm, const struct job *j)
 
 /* Returns the node that contacts the external host, or 0. Alternates between the VM's last node and
  * another ready node, because any node may be able to reach that host. */
-static uint32_t who_asks(const struct decide *d, const struct vm *vm)
+static uint32_t choose_contact_node(const struct decide *d, const struct vm *vm)
 {
     uint32_t first = vm->claims != 0 ? vm->claim[0].node : vm->owner;
 
@@ -345,16 +345,16 @@ static uint32_t who_asks(const struct decide *d, const struct vm *vm)
     return 0;
 }
 
-static void emit(struct decide *d, const struct vm *vm, const struct op *o, enum job_kind kind,
-                 const char *why)
+static void emit_external_job(struct decide *d, const struct vm *vm, const struct op *o, enum job_kind kind,
+                              const char *why)
 {
-    uint32_t node = who_asks(d, vm);
+    uint32_t node = choose_contact_node(d, vm);
     char text[TEXT_SIZE];
     struct event *e;
 
     if (vm->wait) {
         decide_note(d, "%s: %s; the cluster retries automatically (H1)", vm->abroad_text, vm->error);
-    } else if (o->tries >= (o->recovery ? 1 : ASKS) || (o->cancel && o->tries > 0)) {
+    } else if (o->tries >= (o->recovery ? 1 : QUERY_ATTEMPTS) || (o->cancel && o->tries > 0)) {
         text_format(text, sizeof text, "%.150s; the cluster keeps trying to contact the target host: %.250s",
                     vm->abroad_text, vm->error);
         decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, text);
@@ -370,14 +370,14 @@ static void emit(struct decide *d, const struct vm *vm, const struct op *o, enum
 
 /* Returns a node that has the VM's volumes and can delete its old files (D3). Returns 0 and sets *soon if
  * such a node should be ready shortly, as after an election or a power failure. */
-static uint32_t who_deletes(const struct decide *d, const struct vm *vm, bool *soon)
+static uint32_t choose_delete_node(const struct decide *d, const struct vm *vm, bool *soon)
 {
     const struct place p = {.prefer = vm->owner};
     char why[TEXT_SIZE];
     uint32_t node = place_choose(d, vm, &p, soon, why);
     const struct volume *v;
 
-    node = node != 0 || *soon ? node : who_asks(d, vm);
+    node = node != 0 || *soon ? node : choose_contact_node(d, vm);
     v = node != 0 && d->s->level >= IDENTITY_LEVEL ? copy_unverified_volume(d->s, vm, node) : NULL;
     if (v == NULL) {
         return node;
@@ -386,14 +386,15 @@ static uint32_t who_deletes(const struct decide *d, const struct vm *vm, bool *s
      * does not move there automatically (L2). */
     *soon =
         volume_is_exclusive(v) ? volume_is_being_verified(v, node) : volume_is_missing_briefly(v, node, why);
-    return copy_node(d, vm, true);
+    return copy_choose_node(d, vm, true);
 }
 
-static void finish(struct decide *d, const struct vm *vm, const struct op *o)
+static void finish_hand_over(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    bool waste = copy_waste(d->s, vm, NULL) > 0, soon = false;
-    uint32_t node = waste ? who_deletes(d, vm, &soon) : 0;
-    int state_length = (int)strcspn(vm->abroad_text, ";"); /* away_has_deleted() may have appended text */
+    bool waste = copy_list_deletable(d->s, vm, NULL) > 0, soon = false;
+    uint32_t node = waste ? choose_delete_node(d, vm, &soon) : 0;
+    int state_length =
+        (int)strcspn(vm->abroad_text, ";"); /* external_files_deleted() may have appended text */
     char why[TEXT_SIZE];
 
     if (vm->copy != NULL && vm->copy->agent_on != 0) { /* keep the VM's record until that agent has exited */
@@ -418,24 +419,25 @@ static void finish(struct decide *d, const struct vm *vm, const struct op *o)
     text_format(why, sizeof why, "migration out of the cluster is complete: %.*s ('%.250s')%s%s",
                 state_length, vm->abroad_text, vm->abroad_uri, vm->abroad_text + state_length,
                 waste ? "; some of its old disk files could not be deleted" : "");
-    list_kept(d->s, vm, why);
+    list_undeletable_disks(d->s, vm, why);
     decide_op_end(d, o, OPS_DONE, why);
 }
 
-static void next(struct decide *d, const struct vm *vm, const struct op *o)
+static void hand_over_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->abroad == ABROAD_GONE && vm->claims != 0) {
         decide_note(d, "the VM is on external host '%s', but was also found on a cluster node (H1)",
                     vm->abroad_uri);
     } else if (vm->abroad == ABROAD_GONE && (o->phase & RELEASED) != 0) {
-        finish(d, vm, o);
+        finish_hand_over(d, vm, o);
     } else if (vm->abroad == ABROAD_GONE) {
-        emit(d, vm, o, JOB_RELEASE,
-             "the cluster has recorded that the VM now belongs to a host outside the cluster, so that host "
-             "may now run it (H1)");
+        emit_external_job(
+            d, vm, o, JOB_RELEASE,
+            "the cluster has recorded that the VM now belongs to a host outside the cluster, so that host "
+            "may now run it (H1)");
     } else if (vm->abroad == ABROAD_GOES) {
-        emit(d, vm, o, JOB_ASK,
-             "the result of the migration to the host outside the cluster is unknown (H1)");
+        emit_external_job(d, vm, o, JOB_ASK,
+                          "the result of the migration to the host outside the cluster is unknown (H1)");
     } else if (vm->claims == 0 && !o->recovery) {
         decide_op_failed(d, o, "the VM stopped before the migration was complete");
     } else if (o->recovery) {
@@ -454,7 +456,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
 
 /* ---- finishing the operation ---- */
 
-static void ended(struct apply *a, const struct op *o)
+static void hand_over_ended(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);
 
@@ -464,11 +466,11 @@ static void ended(struct apply *a, const struct op *o)
     if (vm->abroad == ABROAD_GONE && o->state == OPS_DONE && vm->claims == 0) {
         state_remove_vm(a->s, vm);
     } else if (vm->abroad == ABROAD_NO) {
-        forget(vm);
+        clear_external_state(vm);
     }
 }
 
-bool decide_away(struct decide *d, const struct vm *vm)
+bool decide_external_query(struct decide *d, const struct vm *vm)
 {
     if (vm->abroad != ABROAD_GOES && vm->abroad != ABROAD_GONE) {
         return false;
@@ -488,7 +490,7 @@ bool decide_away(struct decide *d, const struct vm *vm)
 
 /* ---- operator overrides ---- */
 
-void away_is_theirs(struct apply *a, struct vm *vm)
+void external_cede_vm(struct apply *a, struct vm *vm)
 {
     if ((vm->abroad == ABROAD_GOES || vm->abroad == ABROAD_GONE) && vm->claims == 0 && vm->job == 0 &&
         vm->op != 0) {
@@ -502,7 +504,7 @@ void away_is_theirs(struct apply *a, struct vm *vm)
 
 int cmd_vm_reclaim(struct apply *a)
 {
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     struct op *o;
 
     if (vm == NULL) {
@@ -529,12 +531,14 @@ int cmd_vm_reclaim(struct apply *a)
                           "an operator confirmed that the VM is not on the target host outside the cluster",
                           "an operator has said that the VM is not there"));
     }
-    forget(vm);
+    clear_external_state(vm);
     copy_tidy(a->s, vm); /* keep its disks, but still delete leftovers of earlier migrations (D3) */
-    vm_begins_anew(vm);
+    vm_reset_failures(vm);
     vm->changed = a->index;
     return 0;
 }
 
-const struct op_driver op_leave = {
-    .command = EV_CMD_VM_LEAVE, .begin = begin, .ended = ended, .next_of_vm = next};
+const struct op_driver op_leave = {.command = EV_CMD_VM_LEAVE,
+                                   .begin = hand_over_begin,
+                                   .ended = hand_over_ended,
+                                   .next_of_vm = hand_over_next};

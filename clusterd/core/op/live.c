@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* Whether the image lock test between nodes x and y is pending or running for the VM's volumes. */
-static bool locks_coming(const struct decide *d, const struct vm *vm, uint32_t x, uint32_t y)
+static bool lock_test_pending(const struct decide *d, const struct vm *vm, uint32_t x, uint32_t y)
 {
     node_set both = NODE_BIT(x) | NODE_BIT(y);
 
@@ -28,7 +28,7 @@ static bool locks_coming(const struct decide *d, const struct vm *vm, uint32_t x
  * Handles a VM whose node has lost its volume (D8). A paused VM would hang if it were resumed there, so it
  * migrates paused and resumes on the target. Returns false if the normal steps apply instead.
  */
-static bool leaves_paused(struct decide *d, const struct vm *vm, const struct op *o)
+static bool migrate_after_storage_loss(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
     char why[TEXT_SIZE];
@@ -68,7 +68,7 @@ static bool leaves_paused(struct decide *d, const struct vm *vm, const struct op
 }
 
 /* Migrates a VM together with its exclusive volume. The VM arrives paused, on placeholders (D13). */
-static void leave_with_volume(struct decide *d, const struct vm *vm, const struct op *o)
+static void emit_migration_with_volume(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char why[TEXT_SIZE];
     uint32_t to = exclusive_live_target(d, vm, o, why);
@@ -77,17 +77,17 @@ static void leave_with_volume(struct decide *d, const struct vm *vm, const struc
     if (e != NULL) {
         e->to = to;
         e->flags = EVF_PAUSED | EVF_VOLUME;
-        drain_bounds(d, vm, o, e);
+        drain_limit_migration_time(d, vm, o, e);
         network_choose(d, e);
     }
 }
 
-static void leave(struct decide *d, const struct vm *vm, const struct op *o)
+static void emit_live_migration(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    const struct rule *guests = member_rule(vm);
+    const struct rule *guests = vm_guests_rule(vm);
     /* If the firmware state moves too, the VM arrives paused, so that its new definition is committed
      * before it resumes (D4). */
-    bool follows = vm->copy != NULL && copy_has_later(vm->copy), paused;
+    bool follows = vm->copy != NULL && copy_has_postponed(vm->copy), paused;
     bool direct = !follows && d->s->opt.live_arrival == ARRIVE_DIRECT;
     char why[TEXT_SIZE];
     uint32_t from = vm->claim[0].node, to = move_target(d, vm, o, from, why);
@@ -96,7 +96,7 @@ static void leave(struct decide *d, const struct vm *vm, const struct op *o)
     if (to == 0) {
         return;
     }
-    if (direct && locks_coming(d, vm, from, to)) {
+    if (direct && lock_test_pending(d, vm, from, to)) {
         decide_note(d, "still testing whether disk image locks work between nodes '%s' and '%s' (C5)",
                     decide_node_name(d, from), decide_node_name(d, to));
         return;
@@ -115,17 +115,17 @@ static void leave(struct decide *d, const struct vm *vm, const struct op *o)
     if (e != NULL) {
         e->to = to;
         e->flags = (paused ? EVF_PAUSED : 0) | (follows ? EVF_FOLLOWS : 0) | (o->flags & EVF_LOSS);
-        drain_bounds(d, vm, o, e);
+        drain_limit_migration_time(d, vm, o, e);
         network_choose(d, e);
     }
 }
 
-static void next(struct decide *d, const struct vm *vm, const struct op *o)
+static void live_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
     char why[TEXT_SIZE];
 
-    if (vm->claims != 0 && leaves_paused(d, vm, o)) {
+    if (vm->claims != 0 && migrate_after_storage_loss(d, vm, o)) {
         return;
     }
     if (vm->claims == 0) {
@@ -134,7 +134,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
         decide_op_failed(
             d, o, "the VM was suspended manually, so only quick migration (save and restore) can move it");
     } else if (c->obs == OBS_PAUSED) {
-        bring_up(d, vm, o); /* the only copy is paused, on the target or the source (C5) */
+        decide_bring_up(d, vm, o); /* the only copy is paused, on the target or the source (C5) */
     } else if (c->node != o->from) {
         decide_op_end(d, o, OPS_DONE, "the VM is running on the target node");
     } else if (vm_stuck_live(vm) != NULL) { /* discovered after the operation began */
@@ -142,16 +142,16 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
         decide_op_failed(d, o, why);
     } else if (op_is_spent(o)) {
         decide_op_failed(d, o, "");
-    } else if (drain_goes_otherwise(d, vm, o)) {
+    } else if (drain_switch_method(d, vm, o)) {
         return;
     } else if (vm_exclusive(d->s, vm) != NULL) {
-        leave_with_volume(d, vm, o);
+        emit_migration_with_volume(d, vm, o);
     } else {
-        leave(d, vm, o);
+        emit_live_migration(d, vm, o);
     }
 }
 
 const struct op_driver op_live = {.command = EV_CMD_VM_MIGRATE,
                                   .begin = migrate_begin,
                                   .cancel = placeholders_refuse_cancel,
-                                  .next_of_vm = next};
+                                  .next_of_vm = live_next};

@@ -31,7 +31,7 @@ int cmd_node_set(struct apply *a)
     return 0;
 }
 
-const struct node *live_is_off(const struct state *s, uint32_t from, uint32_t to)
+const struct node *live_disabled_node(const struct state *s, uint32_t from, uint32_t to)
 {
     const struct node *n = state_node(s, from), *m = state_node(s, to);
 
@@ -43,14 +43,14 @@ static bool lacks_tls(const struct state *s, const struct node *n)
     return n != NULL && n->no_tls && s->opt.migration_transport == MEMORY_BY_TLS;
 }
 
-const struct node *live_lacks_tls(const struct state *s, uint32_t from, uint32_t to)
+const struct node *live_node_without_tls(const struct state *s, uint32_t from, uint32_t to)
 {
     const struct node *n = state_node(s, from), *m = state_node(s, to);
 
     return lacks_tls(s, n) ? n : lacks_tls(s, m) ? m : NULL;
 }
 
-node_set live_closed(const struct state *s)
+node_set live_excluded_nodes(const struct state *s)
 {
     node_set set = 0;
 
@@ -62,7 +62,7 @@ node_set live_closed(const struct state *s)
     return set;
 }
 
-void live_off_say(const struct node *n, char why[TEXT_SIZE])
+void live_why_excluded(const struct node *n, char why[TEXT_SIZE])
 {
     if (n->no_live) {
         text_format(
@@ -74,13 +74,13 @@ void live_off_say(const struct node *n, char why[TEXT_SIZE])
     }
 }
 
-bool live_leads_nowhere(const struct decide *d, uint32_t from)
+bool live_has_no_target(const struct decide *d, uint32_t from)
 {
     return d->live_closed != 0 &&
            ((d->live_closed & NODE_BIT(from)) != 0 || (d->open & ~d->live_closed & ~NODE_BIT(from)) == 0);
 }
 
-bool live_goes_not_to(const struct decide *d, const struct vm *vm, uint32_t node)
+bool live_excludes_target(const struct decide *d, const struct vm *vm, uint32_t node)
 {
     const struct op *o = state_op(d->s, vm->op), *drain;
 
@@ -93,5 +93,5 @@ bool live_goes_not_to(const struct decide *d, const struct vm *vm, uint32_t node
     drain = state_op(d->s, d->s->node[vm->claim[0].node].op);
     return o != NULL                                  ? o->kind == OP_LIVE
            : drain != NULL && drain->kind == OP_DRAIN ? drain_moves_live(d, vm, drain)
-                                                      : vm_own_way(d, vm) == OP_LIVE;
+                                                      : vm_preferred_move_kind(d, vm) == OP_LIVE;
 }

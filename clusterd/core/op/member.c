@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-struct node *member_take_place(struct apply *a, enum op_kind kind)
+struct node *member_create_node(struct apply *a, enum op_kind kind)
 {
     struct node *n = &a->s->node[a->e->node];
     struct op *o;
@@ -51,12 +51,12 @@ int member_check_rules(struct apply *a, const struct node *n)
     return 0;
 }
 
-void member_forget(struct apply *a, struct node *n)
+void member_purge_node(struct apply *a, struct node *n)
 {
     uint32_t id = n->id;
 
     certificate_revoke(a->s, n);
-    schedule_forget_node(a, id);
+    schedule_cancel_for_node(a, id);
     rolling_abort(a->s, n, "was removed");
     a->s->rolling.hosts &= ~NODE_BIT(id);
     node_drop_jobs(a, id, false);
@@ -70,12 +70,12 @@ void member_forget(struct apply *a, struct node *n)
         vm_host_forget(vm, id);
         copy_node_down(vm, id);
     }
-    networks_forget(a->s, id);
+    networks_remove_node(a->s, id);
     for (unsigned i = 0; i < a->s->rules; i++) {
         a->s->rule[i]->possible &= ~NODE_BIT(id);
         a->s->rule[i]->preferred &= ~NODE_BIT(id);
     }
-    disk_fence_forget(a->s, id);
+    disk_fence_remove_node(a->s, id);
     for (unsigned i = a->s->fences; i > 0; i--) {
         struct fence_device *f = a->s->fence[i - 1];
 
@@ -88,7 +88,7 @@ void member_forget(struct apply *a, struct node *n)
     memset(n, 0, sizeof *n);
 }
 
-const struct node *member_changed(struct decide *d, const struct op *o, bool member)
+const struct node *member_change_committed(struct decide *d, const struct op *o, bool member)
 {
     const struct node *n = state_node(d->s, o->node);
 

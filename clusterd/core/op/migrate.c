@@ -9,14 +9,14 @@
 
 #include <string.h>
 
-enum migration_mode migrate_mode_asked(const struct event *e)
+enum migration_mode migrate_requested_mode(const struct event *e)
 {
     const char *mode = event_get(e, "mode");
 
     return mode == NULL ? MIG_AUTO : strcmp(mode, "quick") == 0 ? MIG_QUICK : MIG_LIVE;
 }
 
-static struct migrate_method method(enum op_kind kind, const char *reason, const char *detail)
+static struct migrate_method make_method(enum op_kind kind, const char *reason, const char *detail)
 {
     return (struct migrate_method){kind, reason, detail};
 }
@@ -24,33 +24,36 @@ static struct migrate_method method(enum op_kind kind, const char *reason, const
 struct migrate_method migrate_method(const struct state *s, const struct vm *vm, enum migration_mode mode,
                                      uint32_t to)
 {
-    const struct node *closed = vm->claims != 0 ? live_is_off(s, vm->claim[0].node, to) : NULL;
+    const struct node *closed = vm->claims != 0 ? live_disabled_node(s, vm->claim[0].node, to) : NULL;
 
     if (vm->claims == 0) {
-        return method(OP_MOVE, "the VM is stopped", "");
+        return make_method(OP_MOVE, "the VM is stopped", "");
     }
     if (vm->fixed[0] != '\0' && s->level >= op_row(OP_RESTART)->since) {
-        return method(OP_RESTART, "the VM cannot be live-migrated or saved: ", vm->fixed);
+        return make_method(OP_RESTART, "the VM cannot be live-migrated or saved: ", vm->fixed);
     }
     if (vm_stuck_live(vm) != NULL) {
-        return method(OP_QUICK, "live migration is not possible: ", vm_stuck_live(vm));
+        return make_method(OP_QUICK, "live migration is not possible: ", vm_stuck_live(vm));
     }
     if (vm->suspended) {
-        return method(OP_QUICK, "the VM is suspended", "");
+        return make_method(OP_QUICK, "the VM is suspended", "");
     }
     if (mode == MIG_QUICK || (mode == MIG_AUTO && vm->set.migration == MIG_QUICK)) {
-        return method(OP_QUICK, mode == MIG_QUICK ? "--quick was given" : "the VM has migration=quick", "");
+        return make_method(OP_QUICK, mode == MIG_QUICK ? "--quick was given" : "the VM has migration=quick",
+                           "");
     }
-    if (exclusive_bars_live(s, vm, mode, NULL)) {
-        return method(OP_QUICK, "not all VMs on its exclusive volume can be live-migrated", "");
+    if (exclusive_prevents_live(s, vm, mode, NULL)) {
+        return make_method(OP_QUICK, "not all VMs on its exclusive volume can be live-migrated", "");
     }
     if (closed != NULL) {
-        return method(OP_QUICK, "live migration is disabled on ", closed->name);
+        return make_method(OP_QUICK, "live migration is disabled on ", closed->name);
     }
-    return method(OP_LIVE, mode == MIG_LIVE ? "--live was given" : "nothing prevents live migration", "");
+    return make_method(OP_LIVE, mode == MIG_LIVE ? "--live was given" : "nothing prevents live migration",
+                       "");
 }
 
-enum op_kind migrate_way(const struct state *s, const struct vm *vm, enum migration_mode mode, uint32_t to)
+enum op_kind migrate_op_kind(const struct state *s, const struct vm *vm, enum migration_mode mode,
+                             uint32_t to)
 {
     return migrate_method(s, vm, mode, to).kind;
 }
@@ -59,14 +62,14 @@ enum op_kind migrate_way(const struct state *s, const struct vm *vm, enum migrat
  * volume needs a drain with --blocked shutdown. */
 static bool may_restart(const struct apply *a, const struct vm *vm)
 {
-    return a->s->level >= op_row(OP_RESTART)->since && migrate_mode_asked(a->e) == MIG_AUTO &&
+    return a->s->level >= op_row(OP_RESTART)->since && migrate_requested_mode(a->e) == MIG_AUTO &&
            vm->claim[0].obs == OBS_RUNNING && vm_exclusive(a->s, vm) == NULL &&
-           !together_moves(a->s, state_vm(a->s, a->e->subject), a->e->to);
+           !together_is_needed(a->s, state_vm(a->s, a->e->subject), a->e->to);
 }
 
 static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind)
 {
-    bool off = vm->claims == 0, live = migrate_mode_asked(a->e) == MIG_LIVE;
+    bool off = vm->claims == 0, live = migrate_requested_mode(a->e) == MIG_LIVE;
     const struct node *closed;
 
     if (vm->fixed[0] != '\0' && !off && !may_restart(a, vm)) {
@@ -96,8 +99,8 @@ static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind
         advise(a, "repeat the command without --live to use quick migration (save and restore)");
         return RC_REFUSED;
     }
-    *kind = migrate_way(a->s, vm, migrate_mode_asked(a->e), a->e->to);
-    closed = live && *kind == OP_QUICK ? live_is_off(a->s, vm->claim[0].node, a->e->to) : NULL;
+    *kind = migrate_op_kind(a->s, vm, migrate_requested_mode(a->e), a->e->to);
+    closed = live && *kind == OP_QUICK ? live_disabled_node(a->s, vm->claim[0].node, a->e->to) : NULL;
     if (closed != NULL) {
         (void)reject(a, RC_REFUSED,
                      "VM '%s' cannot be live-migrated, because live migration is disabled on node '%s'",
@@ -108,7 +111,7 @@ static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind
                closed->name);
         return RC_REFUSED;
     }
-    closed = *kind == OP_LIVE ? live_lacks_tls(a->s, vm->claim[0].node, a->e->to) : NULL;
+    closed = *kind == OP_LIVE ? live_node_without_tls(a->s, vm->claim[0].node, a->e->to) : NULL;
     if (closed != NULL) { /* TLS is required, so do not silently use another method */
         (void)reject(a, RC_REFUSED, "VM '%s' cannot be live-migrated over TLS: node '%s': %.300s", vm->name,
                      closed->name, closed->certificate);
@@ -121,11 +124,11 @@ static int migrate_kind(struct apply *a, const struct vm *vm, enum op_kind *kind
 
 int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind)
 {
-    if (vm_not_busy(a, vm) != 0) {
+    if (check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
     if ((vm->fixed[0] == '\0' && member_check_live(a, vm) != 0) ||
-        exclusive_check_command(a, vm, migrate_mode_asked(a->e)) != 0 || migrate_kind(a, vm, kind) != 0) {
+        exclusive_check_command(a, vm, migrate_requested_mode(a->e)) != 0 || migrate_kind(a, vm, kind) != 0) {
         return a->out->rc;
     }
     return event_get_u64(a->e, "limit", 0) != 0 && (*kind == OP_QUICK || *kind == OP_RESTART)
@@ -135,14 +138,14 @@ int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind)
                : 0;
 }
 
-void migrate_take_way(const struct apply *a, struct op *o)
+void migrate_record_method(const struct apply *a, struct op *o)
 {
-    o->mode = migrate_mode_asked(a->e);
+    o->mode = migrate_requested_mode(a->e);
     text_copy(o->method, sizeof o->method, event_get(a->e, "method") ? event_get(a->e, "method") : "");
 }
 
 /* Records in o->why that quick migration is used because the VM cannot migrate live. */
-static void note_stuck(const struct state *s, const struct vm *vm, struct op *o)
+static void record_why_not_live(const struct state *s, const struct vm *vm, struct op *o)
 {
     const char *until = WORDING(s, " until the VM is restarted", " before it has been restarted");
 
@@ -153,15 +156,15 @@ static void note_stuck(const struct state *s, const struct vm *vm, struct op *o)
 int migrate_begin(struct apply *a)
 {
     uint64_t limit = event_get_u64(a->e, "limit", 0);
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     enum op_kind kind = OP_NONE;
     struct op *o;
     uint32_t from;
 
-    if (vm != NULL && together_of(a->s, vm) != NULL) {
+    if (vm != NULL && together_running_op(a->s, vm) != NULL) {
         return together_begin(a, vm);
     }
-    if (vm == NULL || vm_not_busy(a, vm) != 0) {
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
     from = vm->claims ? vm->claim[0].node : vm->owner;
@@ -172,7 +175,7 @@ int migrate_begin(struct apply *a)
         a->out->rc = refuse_level(&a->out->err, "limit", 6, a->s->level);
         return a->out->rc;
     }
-    if (together_moves(a->s, vm, a->e->to)) {
+    if (together_is_needed(a->s, vm, a->e->to)) {
         return together_begin(a, vm);
     }
     if (migrate_check(a, vm, &kind) != 0 || (a->e->to != 0 && check_target(a, vm, a->e->to) != 0)) {
@@ -181,37 +184,37 @@ int migrate_begin(struct apply *a)
     if (kind == OP_RESTART && op_row(kind)->driver->check(a, vm) != 0) {
         return a->out->rc;
     }
-    o = vm_begin(a, vm, kind);
+    o = vm_begin_op(a, vm, kind);
     if (o == NULL) {
         return a->out->rc;
     }
     o->from = from;
     o->to = a->e->to;
     if (a->s->level >= event_level(EV_VM_STEP) && kind == OP_LIVE) {
-        migrate_take_way(a, o);
+        migrate_record_method(a, o);
     }
     o->limit = limit;
     if (kind == OP_QUICK && vm_stuck_live(vm) != NULL) {
-        note_stuck(a->s, vm, o);
+        record_why_not_live(a->s, vm, o);
     }
     balance_begins(a, o);
-    vm_begins_anew(vm);
+    vm_reset_failures(vm);
     vm->home = 0; /* a manual migration cancels the failback */
     return 0;
 }
 
 /* ---- choosing the target ---- */
 
-bool op_own_choice(const struct op *o)
+bool op_is_automatic(const struct op *o)
 {
     return o->by[0] == '\0';
 }
 
-bool op_to_there_only(const struct state *s, const struct op *o)
+bool op_has_fixed_target(const struct state *s, const struct op *o)
 {
     const struct op *parent = state_op(s, o->parent);
 
-    return o->to != 0 && (!op_own_choice(o) || (o->flags & EVF_BALANCE) != 0 ||
+    return o->to != 0 && (!op_is_automatic(o) || (o->flags & EVF_BALANCE) != 0 ||
                           (parent != NULL && (parent->kind == OP_RESUME || parent->kind == OP_TOGETHER)));
 }
 
@@ -219,11 +222,11 @@ bool op_to_there_only(const struct state *s, const struct op *o)
  * migration. */
 static bool may_not_move(const struct vm *vm, const struct op *o)
 {
-    bool confirmed = o->kind == OP_RESTART && !op_own_choice(o);
+    bool confirmed = o->kind == OP_RESTART && !op_is_automatic(o);
 
     return vm->claims > 0 && !confirmed &&
            (vm->fixed[0] != '\0' ||
-            (op_own_choice(o) && vm->set.migration == MIG_NONE && vm->claim[0].obs == OBS_RUNNING));
+            (op_is_automatic(o) && vm->set.migration == MIG_NONE && vm->claim[0].obs == OBS_RUNNING));
 }
 
 /* Whether this round has failed another part of the same move-together operation. The state does not show
@@ -260,7 +263,7 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
         decide_op_failed(d, o, vm->fixed[0] != '\0' ? vm->fixed : "migration=none");
         return 0;
     }
-    if (!op_to_there_only(d->s, o)) {
+    if (!op_has_fixed_target(d->s, o)) {
         to = place_of(d, vm, &p, &soon, why);
     } else {
         bool says;
@@ -269,7 +272,7 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
         /* Keep the operation's reason if it names the VM that this one follows, or explains a fallback to
          * quick migration. */
         says = to != 0 && (op_is_together(d->s, o) ||
-                           (!op_own_choice(o) && o->why[0] != '\0' && o->state == OPS_RUNNING));
+                           (!op_is_automatic(o) && o->why[0] != '\0' && o->state == OPS_RUNNING));
         text_format(why, TEXT_SIZE, "%.240s%snode '%s': %.250s", says ? o->why : "", says ? "; " : "",
                     decide_node_name(d, o->to), reason);
     }
@@ -277,11 +280,11 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
         decide_note(d, "%s", why);
     } else if (to == 0) {
         decide_op_failed(d, o, why);
-    } else if (!turn_lets_migrate(d, vm, o) || !move_slot(d, from, to)) {
+    } else if (!turn_lets_migrate(d, vm, o) || !take_migration_slot(d, from, to)) {
         to = 0;
     } else {
         place_take(d, vm, to);
-        if (to == o->to && op_own_choice(o) && !op_to_there_only(d->s, o)) {
+        if (to == o->to && op_is_automatic(o) && !op_has_fixed_target(d->s, o)) {
             text_format(why, TEXT_SIZE, "%s", o->why);
         }
     }

@@ -7,7 +7,7 @@
  * that lacks the new node. corosync cannot form a stable membership if some nodes do not know each other,
  * so the cluster would lose quorum.
  */
-static int check_all_there(struct apply *a)
+static int check_all_present(struct apply *a)
 {
     const struct node *n = state_absent(a->s);
 
@@ -31,7 +31,7 @@ static int check_all_there(struct apply *a)
     return RC_REFUSED;
 }
 
-static int begin(struct apply *a)
+static int node_add_begin(struct apply *a)
 {
     const char *address = event_get(a->e, "address");
     struct node *n = &a->s->node[a->e->node];
@@ -57,10 +57,10 @@ static int begin(struct apply *a)
         advise(a, "choose another ID with --id, or try again in a moment");
         return RC_BUSY;
     }
-    if (check_all_there(a) != 0) {
+    if (check_all_present(a) != 0) {
         return a->out->rc;
     }
-    n = member_take_place(a, OP_NODE_ADD);
+    n = member_create_node(a, OP_NODE_ADD);
     if (n == NULL) {
         return a->out->rc;
     }
@@ -85,7 +85,7 @@ int apply_node_added(struct apply *a)
 }
 
 /* Cancelling is possible only until every node lists the new node in its corosync.conf. */
-static int cancel(struct apply *a, struct op *o)
+static int node_add_cancel(struct apply *a, struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -100,13 +100,13 @@ static int cancel(struct apply *a, struct op *o)
         a->s->node[id].unlisted = false;
     }
     op_finish(a, o, OPS_CANCELLED, "cancelled by the operator");
-    member_forget(a, n);
+    member_purge_node(a, n);
     return 0;
 }
 
-static void next(struct decide *d, const struct op *o)
+static void node_add_next(struct decide *d, const struct op *o)
 {
-    const struct node *n = member_changed(d, o, true);
+    const struct node *n = member_change_committed(d, o, true);
     struct event *e =
         n == NULL ? NULL
                   : decide_emit(d, EV_NODE_ADDED,
@@ -119,4 +119,4 @@ static void next(struct decide *d, const struct op *o)
 }
 
 const struct op_driver op_node_add = {
-    .command = EV_CMD_NODE_ADD, .begin = begin, .cancel = cancel, .next = next};
+    .command = EV_CMD_NODE_ADD, .begin = node_add_begin, .cancel = node_add_cancel, .next = node_add_next};

@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* Rejects the removal while a VM, a mounted exclusive volume or a job may still be on the node (C1). */
-static int check_empty(struct apply *a, const struct node *n)
+static int check_node_is_empty(struct apply *a, const struct node *n)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
         const struct vm *vm = a->s->vm[i];
@@ -46,7 +46,7 @@ static int check_empty(struct apply *a, const struct node *n)
     return 0;
 }
 
-static int begin(struct apply *a)
+static int node_remove_begin(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
     unsigned others = 0;
@@ -54,7 +54,7 @@ static int begin(struct apply *a)
 
     if (n == NULL && a->e->node != 0 && a->e->subject[0] != '\0') {
         /* An initial member that never joined is known only to the journal. */
-        return member_take_place(a, OP_NODE_REMOVE) != NULL ? 0 : a->out->rc;
+        return member_create_node(a, OP_NODE_REMOVE) != NULL ? 0 : a->out->rc;
     }
     if (n == NULL) {
         return reject(a, RC_NOT_FOUND, "node %u does not exist", a->e->node);
@@ -88,7 +88,7 @@ static int begin(struct apply *a)
                n->name, n->name);
         return RC_REFUSED;
     }
-    if (check_empty(a, n) != 0 || member_check_rules(a, n) != 0) {
+    if (check_node_is_empty(a, n) != 0 || member_check_rules(a, n) != 0) {
         return a->out->rc;
     }
     o = op_begin_node(a, n, OP_NODE_REMOVE);
@@ -108,26 +108,26 @@ int apply_node_removed(struct apply *a)
     if (o == NULL) {
         return reject(a, RC_REFUSED, "node %u is not being removed", a->e->node);
     }
-    if (check_empty(a, n) != 0 || member_check_rules(a, n) != 0) {
+    if (check_node_is_empty(a, n) != 0 || member_check_rules(a, n) != 0) {
         return a->out->rc;
     }
     op_finish(a, o, OPS_DONE, NULL);
-    member_forget(a, n);
+    member_purge_node(a, n);
     a->s->former |= NODE_BIT(a->e->node);
     a->s->lingering |= NODE_BIT(a->e->node);
     return 0;
 }
 
-static int cancel(struct apply *a, struct op *o)
+static int node_remove_cancel(struct apply *a, struct op *o)
 {
     return reject(a, RC_REFUSED,
                   "operation %llu is removing a node and cannot be cancelled; it finishes automatically",
                   (unsigned long long)o->id);
 }
 
-static void next(struct decide *d, const struct op *o)
+static void node_remove_next(struct decide *d, const struct op *o)
 {
-    const struct node *n = member_changed(d, o, false);
+    const struct node *n = member_change_committed(d, o, false);
     struct event *e =
         n == NULL ? NULL
                   : decide_emit(d, EV_NODE_REMOVED, "node '%s' is no longer a cluster member (A9)", n->name);
@@ -137,5 +137,7 @@ static void next(struct decide *d, const struct op *o)
     }
 }
 
-const struct op_driver op_node_remove = {
-    .command = EV_CMD_NODE_REMOVE, .begin = begin, .cancel = cancel, .next = next};
+const struct op_driver op_node_remove = {.command = EV_CMD_NODE_REMOVE,
+                                         .begin = node_remove_begin,
+                                         .cancel = node_remove_cancel,
+                                         .next = node_remove_next};

@@ -61,21 +61,21 @@ bool op_is_spent(const struct op *o);
 /* ---- vm.c: checks shared by VM commands ---- */
 
 /* Returns the VM that the command names. If it does not exist, rejects the command and returns NULL. */
-struct vm *the_vm(struct apply *a);
-int vm_not_busy(struct apply *a, const struct vm *vm);
+struct vm *require_vm(struct apply *a);
+int check_vm_not_busy(struct apply *a, const struct vm *vm);
 #define STUCK         "live migration is not possible%s: %.250s"
 #define WHY_STUCK(vm) (vm)->stuck_live ? " until the VM is restarted" : "", vm_stuck_live(vm)
 /* These reject the command, with a reason, if the node accepts no VMs now, or cannot take this VM. */
-int check_takes_vms(struct apply *a, uint32_t node);
+int check_node_accepts_vms(struct apply *a, uint32_t node);
 int check_target(struct apply *a, const struct vm *vm, uint32_t node);
 /* Rejects placing the VM on a node that has not mounted its exclusive volume v (D5). */
-int refuse_alone(struct apply *a, const struct vm *vm, const struct volume *v);
+int refuse_exclusive_elsewhere(struct apply *a, const struct vm *vm, const struct volume *v);
 /* Begins an operation on the VM. Returns NULL after a rejection. */
-struct op *vm_begin(struct apply *a, struct vm *vm, enum op_kind kind);
+struct op *vm_begin_op(struct apply *a, struct vm *vm, enum op_kind kind);
 /* Clears the VM's earlier failures, so that they do not count against a new operation. */
-void vm_begins_anew(struct vm *vm);
+void vm_reset_failures(struct vm *vm);
 /* Sets the desired state to running. */
-void vm_should_run(struct vm *vm);
+void vm_set_wanted_running(struct vm *vm);
 
 /* start.c: begins a start operation, preferably on node `to` (0: any node). */
 int vm_start(struct apply *a, struct vm *vm, uint32_t to);
@@ -86,10 +86,10 @@ void save_note_suspended(const struct apply *a, struct vm *vm, enum obs_state se
 /* ---- arrive.c: migration from an external host (H1) ---- */
 
 /* Begins to fetch a VM that was added with `from_uri`. */
-int vm_arrive(struct apply *a, struct vm *vm);
+int vm_begin_import(struct apply *a, struct vm *vm);
 /* Handles `vm remove` while it is unknown where an incoming VM is: the operator confirms that the external
  * host keeps it. Returns true in that case; the VM is then removed once no copy is left in the cluster. */
-bool vm_stays_abroad(struct apply *a, struct vm *vm);
+bool vm_abandon_import(struct apply *a, struct vm *vm);
 /* These check that JOB_TAKE_OVER may begin, and apply its result. */
 int check_take_over(struct apply *a, const struct vm *vm);
 void result_take_over(struct apply *a, struct vm *vm);
@@ -98,19 +98,19 @@ void result_take_over(struct apply *a, struct vm *vm);
 
 /* For JOB_HAND_OVER, JOB_ASK and JOB_RELEASE: these check that the job may begin, record its start, and
  * apply its result. */
-int check_away(struct apply *a, const struct vm *vm);
-void away_begins(struct apply *a, struct vm *vm, enum job_kind kind);
-void away_result(struct apply *a, struct vm *vm, const struct job *j);
+int check_external_job(struct apply *a, const struct vm *vm);
+void external_job_begins(struct apply *a, struct vm *vm, enum job_kind kind);
+void external_job_result(struct apply *a, struct vm *vm, const struct job *j);
 /* Schedules the files that the job's result lists as "behind" for deletion (D3). */
-void away_note_waste(struct apply *a, struct vm *vm);
+void external_record_leftovers(struct apply *a, struct vm *vm);
 /* Records that the deletion of the VM's old files was attempted (D3). */
-void away_has_deleted(struct apply *a, struct vm *vm);
+void external_files_deleted(struct apply *a, struct vm *vm);
 /* Handles `vm remove` for a VM that may be on the external host: cancels its operation, and leaves the VM
  * to that host. */
-void away_is_theirs(struct apply *a, struct vm *vm);
+void external_cede_vm(struct apply *a, struct vm *vm);
 /* For a VM without an operation that may be on an external host: queries that host again, and returns
  * true. Returns false for any other VM. */
-bool decide_away(struct decide *d, const struct vm *vm);
+bool decide_external_query(struct decide *d, const struct vm *vm);
 
 /* ---- launch.c: starting or restoring a VM ---- */
 
@@ -123,18 +123,18 @@ bool decide_may_start(const struct decide *d, const struct vm *vm, uint32_t node
  * case. */
 void decide_launch(struct decide *d, const struct vm *vm, uint32_t node, const char *why);
 /* Whether the VM is down and cannot be started now, so that no operation should wait for it (L2). */
-bool starts_nowhere(const struct decide *d, const struct vm *vm);
+bool vm_cannot_start_now(const struct decide *d, const struct vm *vm);
 /* Decides the next step towards a running VM, for every operation that leaves the VM running. */
-void bring_up(struct decide *d, const struct vm *vm, const struct op *o);
+void decide_bring_up(struct decide *d, const struct vm *vm, const struct op *o);
 
 /* ---- vm/order.c: start order (start_after) and start limits per volume ---- */
 
 /* Validates `list` as the VM's new start_after setting. Returns 0, or rejects the command. */
 int order_check(struct apply *a, const char *vm, const char *list);
 /* Counts a cold start of the VM against the start limits of its volumes. */
-void order_started(struct apply *a, const struct vm *vm);
+void order_count_start(struct apply *a, const struct vm *vm);
 /* Removes a start that left no QEMU from that count, so that it delays no other VM (L1). */
-void order_unstarted(struct apply *a, const struct vm *vm, const struct job *j);
+void order_uncount_start(struct apply *a, const struct vm *vm, const struct job *j);
 /* These apply the timers DL_ORDER and DL_BOOT. */
 int deadline_order(struct apply *a);
 int deadline_boot(struct apply *a);
@@ -142,29 +142,29 @@ int deadline_boot(struct apply *a);
  * decisions. */
 const struct vm *order_waits_for(const struct state *s, const struct decide *d, const struct vm *vm);
 /* Returns how long the volume allows no further start, or 0 if it allows one now. */
-uint32_t order_full_ms(const struct state *s, const struct volume *v);
+uint32_t order_volume_wait_ms(const struct state *s, const struct volume *v);
 #define BOOT_MS 20000 /* window for start limits: how long a booting guest loads its disks */
 /* Returns how many VMs may start from the volume within BOOT_MS, or 0 if there is no limit. */
-uint32_t order_most_starts(const struct state *s, const struct volume *v);
+uint32_t order_start_limit(const struct state *s, const struct volume *v);
 /* Returns the new value of v->slow after a write with this latency. */
-uint32_t order_slow_after(const struct state *s, const struct volume *v, uint64_t latency_ms);
+uint32_t order_next_throttle(const struct state *s, const struct volume *v, uint64_t latency_ms);
 /* Counts the VMs that are booting from each volume, at the start of a round of decisions. */
-void order_count(const struct state *s);
-/* order_lets() says whether the VM may start now, and order_take() counts its start. order_say() records
- * what the VM waits for, and returns whether it waits. */
-bool order_lets(const struct decide *d, const struct vm *vm);
-void order_take(const struct decide *d, const struct vm *vm);
-bool order_say(struct decide *d, const struct vm *vm);
+void order_count_booting(const struct state *s);
+/* order_allows_start() says whether the VM may start now, and order_reserve_start() counts its start.
+ * order_note_wait() records what the VM waits for, and returns whether it waits. */
+bool order_allows_start(const struct decide *d, const struct vm *vm);
+void order_reserve_start(const struct decide *d, const struct vm *vm);
+bool order_note_wait(struct decide *d, const struct vm *vm);
 /* Appends a remark to `why` if the VM starts although a VM in its start_after list is not running. */
-void order_say_without(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
-/* For one round of decisions, order_lift() raises the priority of the VMs that these VMs must start after.
- * order_lift_end() undoes that. */
-void order_lift(const struct state *s, struct vm *const *vm, unsigned n);
-void order_lift_end(const struct state *s, struct vm *const *vm, unsigned n);
-/* order_priority() returns the VM's start priority, which may be inherited. order_say_ahead() appends the
- * reason for an inherited priority to `why`. */
+void order_remark_not_waiting(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
+/* For one round of decisions, order_inherit_priorities() raises the priority of the VMs that these VMs must
+ * start after. order_reset_priorities() undoes that. */
+void order_inherit_priorities(const struct state *s, struct vm *const *vm, unsigned n);
+void order_reset_priorities(const struct state *s, struct vm *const *vm, unsigned n);
+/* order_priority() returns the VM's start priority, which may be inherited. order_remark_priority() appends
+ * the reason for an inherited priority to `why`. */
 uint32_t order_priority(const struct vm *vm);
-void order_say_ahead(const struct vm *vm, char why[TEXT_SIZE]);
+void order_remark_priority(const struct vm *vm, char why[TEXT_SIZE]);
 /* When the host shuts down, returns a VM there that depends on this one and must stop first, or NULL. */
 const struct vm *order_stops_first(const struct decide *d, const struct vm *vm, const struct op *drain);
 
@@ -173,9 +173,9 @@ const struct vm *order_stops_first(const struct decide *d, const struct vm *vm, 
 /* Applies EV_CMD_VM_MIGRATE. */
 int migrate_begin(struct apply *a);
 /* migrate_check() validates the command for any target, and returns the kind of operation in *kind.
- * migrate_take_way() stores the requested mode and method in the operation. */
+ * migrate_record_method() stores the requested mode and method in the operation. */
 int migrate_check(struct apply *a, const struct vm *vm, enum op_kind *kind);
-void migrate_take_way(const struct apply *a, struct op *o);
+void migrate_record_method(const struct apply *a, struct op *o);
 /* How `vm migrate` would move a VM to node `to` (0: any node). The strings are static, or borrowed from
  * the state. */
 struct migrate_method {
@@ -185,13 +185,14 @@ struct migrate_method {
 };
 struct migrate_method migrate_method(const struct state *s, const struct vm *vm, enum migration_mode mode,
                                      uint32_t to);
-enum migration_mode migrate_mode_asked(const struct event *e);
+enum migration_mode migrate_requested_mode(const struct event *e);
 /* Returns only the kind from migrate_method(). */
-enum op_kind migrate_way(const struct state *s, const struct vm *vm, enum migration_mode mode, uint32_t to);
+enum op_kind migrate_op_kind(const struct state *s, const struct vm *vm, enum migration_mode mode,
+                             uint32_t to);
 /* Whether the cluster, rather than an operator, began the operation and chose its target. */
-bool op_own_choice(const struct op *o);
+bool op_is_automatic(const struct op *o);
 /* Whether only o->to is acceptable as the target, as when an operator named it or the VM fails back. */
-bool op_to_there_only(const struct state *s, const struct op *o);
+bool op_has_fixed_target(const struct state *s, const struct op *o);
 /* Returns the target of a migration that may begin now. Otherwise returns 0, after finishing the operation
  * or recording what it waits for. */
 uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, uint32_t from,
@@ -199,19 +200,19 @@ uint32_t move_target(struct decide *d, const struct vm *vm, const struct op *o, 
 
 /* ---- together.c: VMs that migrate as a group ---- */
 
-/* together_moves() says whether migrating the VM to `to` (0: any node) requires moving other VMs too.
+/* together_is_needed() says whether migrating the VM to `to` (0: any node) requires moving other VMs too.
  * together_begin() begins that operation, or joins a running one. */
-bool together_moves(const struct state *s, struct vm *vm, uint32_t to);
+bool together_is_needed(const struct state *s, struct vm *vm, uint32_t to);
 int together_begin(struct apply *a, struct vm *vm);
 /* Returns the unfinished move-together operation that includes the VM, or NULL. */
-struct op *together_of(const struct state *s, const struct vm *vm);
+struct op *together_running_op(const struct state *s, const struct vm *vm);
 /* Lists the VMs of a move-together operation, the named one first, and returns their number. */
 unsigned together_vms(const struct state *s, const struct op *o, struct vm *out[RULE_VMS_MAX]);
 /* Whether the VM is in a move-together operation that also moves exclusive volumes. */
 bool together_takes_volume(const struct state *s, const struct vm *vm);
 /* Called when an operation's target is unusable. If it is part of a move-together operation, the group
  * moves back without a retry. */
-void together_give_up(const struct state *s, const struct op *part);
+void together_abort(const struct state *s, const struct op *part);
 /* Whether the operation is part of a move-together operation. */
 bool op_is_together(const struct state *s, const struct op *o);
 /* Whether the VM must stay on its source until the group's next attempt, because another VM stays or has
@@ -221,7 +222,7 @@ void together_part_begins(struct op *o, struct op *part);
 void together_part_ends(struct apply *a, const struct op *part, enum op_state st, const char *error);
 
 /* quick.c: whether the VM could keep running during its save, for at least one target node. */
-bool quick_runs_on(const struct decide *d, const struct vm *vm);
+bool quick_can_be_warm(const struct decide *d, const struct vm *vm);
 /* fallback.c: returns the setting or option that would turn this live migration into a quick migration
  * after a failure, or NULL. `busy` means that the guest dirties its memory too fast. */
 const char *fallback_cause(const struct state *s, const struct vm *vm, const struct op *o, bool busy);
@@ -240,7 +241,7 @@ void decide_assign(struct decide *d, const struct vm *vm, const struct op *o, ui
 bool schedule_op(struct apply *a, struct op *o);
 void schedule_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int deadline_schedule(struct apply *a);
-void schedule_forget_node(struct apply *a, uint32_t node);
+void schedule_cancel_for_node(struct apply *a, uint32_t node);
 
 /* ---- drain.c ---- */
 
@@ -251,9 +252,10 @@ void drain_start(struct apply *a, struct node *n, const struct op *o, bool until
 
 /* Returns how the VM moves according to its own settings, assuming that it can be saved. OP_NONE: it
  * cannot move while it runs. */
-enum op_kind vm_own_way(const struct decide *d, const struct vm *vm);
-/* Like vm_own_way(), but also considers the drain's mode. Ignores whether any node can take the VM. */
-enum op_kind drain_way(const struct decide *d, const struct vm *vm, const struct op *drain);
+enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm);
+/* Like vm_preferred_move_kind(), but also considers the drain's mode. Ignores whether any node can take the
+ * VM. */
+enum op_kind drain_requested_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the drain first tries to migrate the VM live, by preference or because it cannot be saved. */
 bool drain_moves_live(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* These return the operation by which the VM leaves its node, or OP_NONE if it may not move.
@@ -262,68 +264,68 @@ enum op_kind drain_usual_kind(const struct decide *d, const struct vm *vm, const
 enum op_kind drain_kind(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Returns the targets on which this drain has failed for the VM, or the empty set if no other target
  * remains. */
-node_set drain_tried(const struct decide *d, const struct vm *vm, const struct op *drain);
+node_set drain_failed_targets(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the VM is down for reasons unrelated to this drain, and starts nowhere. The drain then only
  * reassigns it, like a stopped VM (L2). A VM that the drain itself stopped must run again first (L1). */
-bool drain_gives_up(const struct decide *d, const struct vm *vm, const struct op *drain);
+bool drain_vm_starts_nowhere(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the drain may shut the VM down, to restart it elsewhere or because the host is going down. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the VM would not restart automatically. --blocked shutdown must not leave a VM off (L1). */
 bool would_stay_off(const struct decide *d, const struct vm *vm);
 /* Returns how a running VM leaves its node now, and its target in *to. For OP_NONE, `why` has the
  * obstacle, and *soon says whether it may be temporary. */
-enum op_kind drain_next(const struct decide *d, const struct vm *vm, const struct op *drain, uint32_t *to,
-                        bool *soon, char why[TEXT_SIZE]);
-/* These decide the VM's next step in a drain. drain_torn() handles a VM whose state on some node is
- * unknown. */
+enum op_kind drain_plan_vm(const struct decide *d, const struct vm *vm, const struct op *drain, uint32_t *to,
+                           bool *soon, char why[TEXT_SIZE]);
+/* These decide the VM's next step in a drain. drain_stop_ambiguous_vm() handles a VM whose state on some node
+ * is unknown. */
 void drain_vm(struct decide *d, const struct vm *vm, const struct op *drain);
-void drain_torn(struct decide *d, const struct vm *vm);
+void drain_stop_ambiguous_vm(struct decide *d, const struct vm *vm);
 /* Whether the VM blocks the drain until an operator intervenes. If so, d->note says why. */
 bool drain_blocked(struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether a migration leftover of the VM cannot be stopped, or its state cannot be determined, despite
  * repeated attempts. Operations do not wait for such a VM (L2). */
-bool half_stays(const struct vm *vm);
+bool vm_stays_unresolved(const struct vm *vm);
 
 /* ---- drain_time.c: drain forecasts ---- */
 
 /* Computes vm->leaves for all VMs on draining nodes, at the start of a round of decisions. */
-void drain_look_ahead(struct decide *d);
+void drain_update_forecasts(struct decide *d);
 /* Adds the VM's forecast to `begins`, the event that begins its part of the drain. `begins` may be NULL. */
-void drain_say_when(struct decide *d, const struct vm *vm, const struct op *drain, struct event *begins);
+void drain_add_forecast(struct decide *d, const struct vm *vm, const struct op *drain, struct event *begins);
 /* Writes a summary such as "; the drain took 12 s (deadline: 20 s, estimate: 14 s); …", or "" if the drain
  * had no deadline or no forecast. */
-void drain_say_outcome(const struct state *s, const struct op *drain, char out[TEXT_SIZE]);
+void drain_describe_outcome(const struct state *s, const struct op *drain, char out[TEXT_SIZE]);
 /* Cancels a queued migration that would miss the drain's deadline, so that a faster method is used.
  * Returns whether it did. */
-bool drain_goes_otherwise(struct decide *d, const struct vm *vm, const struct op *o);
+bool drain_switch_method(struct decide *d, const struct vm *vm, const struct op *o);
 
 /* In a drain with a deadline, limits the live migration job's time so that a quick migration can still
  * finish in time. */
-void drain_bounds(struct decide *d, const struct vm *vm, const struct op *o, struct event *job);
+void drain_limit_migration_time(struct decide *d, const struct vm *vm, const struct op *o, struct event *job);
 
 /* ---- slots.c: limits on simultaneous migrations ---- */
 
 /* Returns how many migrations may leave the node simultaneously. The same number may arrive. */
-uint32_t moves_at_once(const struct state *s, uint32_t node);
+uint32_t migration_limit(const struct state *s, uint32_t node);
 /* Takes a migration slot on both nodes. Returns false, with the reason in d->note, if one is not free. */
-bool move_slot(struct decide *d, uint32_t from, uint32_t to);
+bool take_migration_slot(struct decide *d, uint32_t from, uint32_t to);
 
 /* ---- live_off.c: nodes without live migration ---- */
 
 int cmd_node_set(struct apply *a);
 /* Returns the first of the two nodes on which live migration is disabled, or NULL. */
-const struct node *live_is_off(const struct state *s, uint32_t from, uint32_t to);
+const struct node *live_disabled_node(const struct state *s, uint32_t from, uint32_t to);
 /* Returns the first of the two nodes that lacks the certificate required by migration_transport=tls, or
  * NULL. */
-const struct node *live_lacks_tls(const struct state *s, uint32_t from, uint32_t to);
-/* live_closed() returns the nodes excluded for either reason, and live_off_say() writes the reason for one
- * node. */
-node_set live_closed(const struct state *s);
-void live_off_say(const struct node *n, char why[TEXT_SIZE]);
+const struct node *live_node_without_tls(const struct state *s, uint32_t from, uint32_t to);
+/* live_excluded_nodes() returns the nodes excluded for either reason, and live_why_excluded() writes the
+ * reason for one node. */
+node_set live_excluded_nodes(const struct state *s);
+void live_why_excluded(const struct node *n, char why[TEXT_SIZE]);
 /* Whether no VM can leave the node live, because this node or all other available nodes are excluded. */
-bool live_leads_nowhere(const struct decide *d, uint32_t from);
+bool live_has_no_target(const struct decide *d, uint32_t from);
 /* Whether the VM would migrate live, and the node is excluded as a target for that. */
-bool live_goes_not_to(const struct decide *d, const struct vm *vm, uint32_t node);
+bool live_excludes_target(const struct decide *d, const struct vm *vm, uint32_t node);
 
 /* ---- drain_remedy.c ---- */
 
@@ -336,11 +338,11 @@ void drain_remedy(const struct decide *d, const struct vm *vm, char out[TEXT_SIZ
 /* Lets the node accept VMs again. With keep_homes, the VMs that were drained from it may still fail back. */
 void resume_node(const struct apply *a, struct node *n, bool keep_homes);
 /* Whether a failback skips the VM, because it is running and cannot or should not migrate back. */
-bool stays_from_home(const struct decide *d, const struct vm *vm);
+bool failback_skips_vm(const struct decide *d, const struct vm *vm);
 /* Begins the node's postponed failback (--failback later) during the quiet hours. */
 void failback_decide(struct decide *d, const struct node *n);
 /* Decides the VM's next step in a failback. */
-void go_home(struct decide *d, const struct vm *vm, const struct op *resume);
+void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume);
 
 /* ---- sleep.c: power saving (N7) ---- */
 
@@ -356,7 +358,7 @@ void sleep_drain_ended(struct apply *a, struct node *n, const struct op *drain);
 void sleep_decide(struct decide *d, const struct node *n);
 /* These handle JOB_POWER_OFF, JOB_POWER_ON and JOB_WAKE_ON_LAN. `failure` is NULL if the job has
  * succeeded. */
-bool job_is_of_sleep(enum job_kind kind);
+bool is_power_saving_job(enum job_kind kind);
 int sleep_apply_job(struct apply *a, enum job_kind kind);
 void sleep_job_ended(struct apply *a, const struct job *j, const char *failure);
 void sleep_node_up(struct apply *a, struct node *n, bool new_boot);
@@ -369,7 +371,7 @@ int sleep_set_wake(struct apply *a, struct node *n, const char *value);
 /* ---- volume_drain.c ---- */
 
 /* Whether the VM's current or pending definition has a file on the volume. */
-bool vm_is_on(const struct vm *vm, const struct volume *v);
+bool vm_uses_volume(const struct vm *vm, const struct volume *v);
 /* Turns the rejection of a VM's storage migration in a volume drain into a recorded error, so that the
  * drain does not retry forever (L2). Returns 0, or the rejection's code if it stands. */
 int volume_drain_refused(struct apply *a);
@@ -382,35 +384,35 @@ void volume_drain_part_ends(const struct state *s, struct vm *vm, const struct o
 /* The op_driver's next_of_vm. */
 void storage_next(struct decide *d, const struct vm *vm, const struct op *o);
 /* If it is unknown which files the VM's QEMU uses, schedules or awaits JOB_SETTLE, and returns true (D2). */
-bool storage_settles(struct decide *d, const struct vm *vm);
+bool storage_decide_settle(struct decide *d, const struct vm *vm);
 /* Schedules the cleanup after a storage migration: deleting old files, or copying a stopped VM's firmware
  * state. Returns whether it scheduled a job. */
-bool storage_clears_up(struct decide *d, const struct vm *vm);
+bool storage_decide_cleanup(struct decide *d, const struct vm *vm);
 /* Returns a node that has all volumes of the files in vm->copy, or 0. `deletes` is set for JOB_DELETE. */
-uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes);
+uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool deletes);
 
 /* ---- volume_remove.c ---- */
 
 /* Counts a failed unmount on this node against the volume's removal, if there is one. */
-void volume_stays_mounted(struct apply *a, const struct volume *v, uint32_t node);
+void volume_unmount_failed(struct apply *a, const struct volume *v, uint32_t node);
 /* Fails the volume's removal for this reason, and keeps the volume. */
-void volume_keep(struct apply *a, struct volume *v, const char *why);
+void volume_fail_removal(struct apply *a, struct volume *v, const char *why);
 /* Finishes the removal of each volume that is no longer mounted anywhere and has no running job. */
-void volumes_remove(struct apply *a);
+void volumes_finish_removals(struct apply *a);
 
 /* ---- member.c: helpers for adding and removing a node (A9) ---- */
 
 /* Creates the node that the command names in its free slot, and begins an operation of this kind on it.
  * After a rejection, returns NULL and leaves the slot free. */
-struct node *member_take_place(struct apply *a, enum op_kind kind);
+struct node *member_create_node(struct apply *a, enum op_kind kind);
 /* Returns the node's unfinished operation if it has this kind, otherwise NULL. n may be NULL. */
 struct op *member_op(struct apply *a, const struct node *n, enum op_kind kind);
 /* Rejects removing a VM's last possible owner, because an empty set in RULE_OWNERS means any node. */
 int member_check_rules(struct apply *a, const struct node *n);
 /* Deletes the node and every reference to it, because its ID may be reused. */
-void member_forget(struct apply *a, struct node *n);
+void member_purge_node(struct apply *a, struct node *n);
 /* Returns the operation's node once the journal has added it (`member` is true) or removed it (false).
  * Returns NULL until then. */
-const struct node *member_changed(struct decide *d, const struct op *o, bool member);
+const struct node *member_change_committed(struct decide *d, const struct op *o, bool member);
 
 #endif

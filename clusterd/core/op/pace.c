@@ -6,7 +6,7 @@
 #define MEASURE_EVERY 10          /* compressed migrations until the link is measured again */
 #define SMALL_KIB     (16 * 1024) /* smaller transfers do not measure the link */
 
-static void learn(uint32_t *average, uint64_t seen)
+static void update_average(uint32_t *average, uint64_t seen)
 {
     uint64_t now = seen > UINT32_MAX ? UINT32_MAX : seen;
 
@@ -15,16 +15,16 @@ static void learn(uint32_t *average, uint64_t seen)
 
 /* Updates an average bandwidth. A value below half or above twice the average replaces it, because the
  * link has probably changed. */
-static void learn_rate(uint32_t *average, uint64_t seen)
+static void update_rate_average(uint32_t *average, uint64_t seen)
 {
     if (seen < *average / 2 || seen / 2 > *average) {
         *average = 0;
     }
-    learn(average, seen);
+    update_average(average, seen);
 }
 
 /* Returns a pointer to the digits after "KEY=", or NULL if the key is missing. */
-static const char *find(const char *said, const char *key)
+static const char *find_figure(const char *said, const char *key)
 {
     size_t len = strlen(key);
 
@@ -53,20 +53,20 @@ static uint64_t thousandths_at(const char *at)
     return n;
 }
 
-uint64_t pace_figure(const char *said, const char *key)
+uint64_t pace_parse_number(const char *said, const char *key)
 {
-    return thousandths_at(find(said, key)) / 1000;
+    return thousandths_at(find_figure(said, key)) / 1000;
 }
 
-/* Returns the "bytes" figure in KiB. pace_figure() truncates values above 1.67 TiB; below level 7 it must
- * still be used, so that all nodes compute the same state. */
+/* Returns the "bytes" figure in KiB. pace_parse_number() truncates values above 1.67 TiB; below level 7 it
+ * must still be used, so that all nodes compute the same state. */
 static uint64_t sent_kib(const char *said, unsigned level)
 {
-    const char *at = find(said, "bytes");
+    const char *at = find_figure(said, "bytes");
     uint64_t bytes = 0;
 
     if (level < 7) {
-        return pace_figure(said, "bytes") / 1024;
+        return pace_parse_number(said, "bytes") / 1024;
     }
     for (; at != NULL && *at >= '0' && *at <= '9' && bytes < UINT64_MAX / 100; at++) {
         bytes = bytes * 10 + (uint64_t)(*at - '0');
@@ -77,110 +77,110 @@ static uint64_t sent_kib(const char *said, unsigned level)
 /* Reads a figure in MiB/s, such as "12.5", and returns it in KiB/s. */
 static uint64_t figure_kib_s(const char *said, const char *key)
 {
-    uint64_t thousandths = thousandths_at(find(said, key));
+    uint64_t thousandths = thousandths_at(find_figure(said, key));
 
     return thousandths < UINT32_MAX ? thousandths * 1024 / 1000 : UINT32_MAX;
 }
 
 /* Updates the node's bandwidth statistics. `peak` is 0 if the link was not measured because all memory was
  * compressed. */
-static void learn_line(struct pace *n, uint64_t kib, uint64_t peak, uint64_t rate, unsigned others)
+static void update_bandwidth(struct pace *n, uint64_t kib, uint64_t peak, uint64_t rate, unsigned others)
 {
     n->unseen = peak != 0 ? 0 : n->unseen + 1;
     if (kib < SMALL_KIB) {
         return;
     }
     if (peak != 0) {
-        learn(&n->peak_kib_s, peak * (others + 1));
+        update_average(&n->peak_kib_s, peak * (others + 1));
     }
     if (rate != 0) {
-        learn_rate(&n->line_kib_s, rate * (others + 1));
+        update_rate_average(&n->line_kib_s, rate * (others + 1));
     }
     if (rate != 0 && others == 0) {
-        learn_rate(&n->one_kib_s, rate);
+        update_rate_average(&n->one_kib_s, rate);
     }
 }
 
-void pace_migrated(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms, unsigned others,
-                   unsigned level)
+void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms,
+                           unsigned others, unsigned level)
 {
     uint64_t kib = sent_kib(said, level), rate = figure_kib_s(said, "rate_mib_s");
-    uint64_t dirty = figure_kib_s(said, "dirty_mib_s"), still = pace_figure(said, "downtime_ms");
+    uint64_t dirty = figure_kib_s(said, "dirty_mib_s"), still = pace_parse_number(said, "downtime_ms");
     uint64_t sent_ms = rate != 0 ? kib * 1000 / rate : 0, again = dirty * sent_ms / 1000;
-    uint64_t peak = figure_kib_s(said, "line_mib_s"), line;
-    bool packed = pace_figure(said, "packed") != 0;
+    uint64_t peak = figure_kib_s(said, "line_mib_s"), bandwidth;
+    bool packed = pace_parse_number(said, "packed") != 0;
 
     if (still != 0) {
-        learn(&vm->still_ms, still);
+        update_average(&vm->still_ms, still);
     }
     if (kib == 0 || rate == 0) {
         return;
     }
     if (packed) { /* compressed: count what the link could have carried in that time */
-        line = n->line_kib_s != 0 ? n->line_kib_s : peak * (others + 1);
-        kib = line != 0 ? sent_ms * line / (others + 1) / 1000 : kib;
-        rate = line / (others + 1);
+        bandwidth = n->line_kib_s != 0 ? n->line_kib_s : peak * (others + 1);
+        kib = bandwidth != 0 ? sent_ms * bandwidth / (others + 1) / 1000 : kib;
+        rate = bandwidth / (others + 1);
     }
     kib -= again < kib / 2 ? again : kib / 2; /* subtract resent pages, to get the memory size */
-    learn(&vm->kib, kib);
+    update_average(&vm->kib, kib);
     vm->dirty_kib_s =
         (uint32_t)(dirty < UINT32_MAX ? dirty : UINT32_MAX); /* the latest value, not an average */
-    learn(&n->kib, kib);
-    learn(&n->dirty_kib_s, dirty);
-    learn(&n->begin_ms, took_ms > sent_ms ? took_ms - sent_ms : 1);
-    learn_line(n, kib, peak, rate, others);
+    update_average(&n->kib, kib);
+    update_average(&n->dirty_kib_s, dirty);
+    update_average(&n->begin_ms, took_ms > sent_ms ? took_ms - sent_ms : 1);
+    update_bandwidth(n, kib, peak, rate, others);
 }
 
-void pace_tried(struct pace *n, const char *said, unsigned others, unsigned level)
+void pace_record_aborted(struct pace *n, const char *said, unsigned others, unsigned level)
 {
     uint64_t kib = sent_kib(said, level);
 
-    if (kib != 0 && pace_figure(said, "packed") == 0) {
-        learn_line(n, kib, figure_kib_s(said, "line_mib_s"), figure_kib_s(said, "rate_mib_s"), others);
+    if (kib != 0 && pace_parse_number(said, "packed") == 0) {
+        update_bandwidth(n, kib, figure_kib_s(said, "line_mib_s"), figure_kib_s(said, "rate_mib_s"), others);
     }
 }
 
-void pace_saved(struct pace *n, struct vm_pace *vm, const char *said, unsigned level)
+void pace_record_save(struct pace *n, struct vm_pace *vm, const char *said, unsigned level)
 {
     uint64_t kib = sent_kib(said, level);
-    uint64_t ms =
-        pace_figure(said, "save_ms") + pace_figure(said, "fsync_ms") + pace_figure(said, "checksum_ms");
+    uint64_t ms = pace_parse_number(said, "save_ms") + pace_parse_number(said, "fsync_ms") +
+                  pace_parse_number(said, "checksum_ms");
 
     if (kib != 0 && ms != 0) {
-        learn(&n->save_kib_s, kib * 1000 / ms);
-        learn(&vm->kib, kib);
+        update_average(&n->save_kib_s, kib * 1000 / ms);
+        update_average(&vm->kib, kib);
     }
 }
 
-void pace_restored(struct pace *n, const struct vm_pace *vm, const char *said)
+void pace_record_restore(struct pace *n, const struct vm_pace *vm, const char *said)
 {
-    uint64_t ms = pace_figure(said, "checksum_ms") + pace_figure(said, "restore_ms");
+    uint64_t ms = pace_parse_number(said, "checksum_ms") + pace_parse_number(said, "restore_ms");
 
     if (vm->kib != 0 && ms != 0) {
-        learn(&n->restore_kib_s, (uint64_t)vm->kib * 1000 / ms);
+        update_average(&n->restore_kib_s, (uint64_t)vm->kib * 1000 / ms);
     }
 }
 
-void pace_line(const struct pace *n, struct exit_line *l)
+void pace_get_bandwidth(const struct pace *n, struct exit_capacity *l)
 {
     l->kib_s = n->line_kib_s != 0 ? n->line_kib_s : n->one_kib_s != 0 ? n->one_kib_s : GUESS_KIB_S;
     l->one_kib_s = n->one_kib_s;
 }
 
-uint32_t pace_known_line(const struct pace *n)
+uint32_t pace_known_bandwidth(const struct pace *n)
 {
     return n->unseen % MEASURE_EVERY == MEASURE_EVERY - 1 ? 0 : n->peak_kib_s;
 }
 
-uint32_t pace_lanes(const struct pace *n)
+uint32_t pace_best_parallelism(const struct pace *n)
 {
-    struct leaving typical = {.kib = n->kib, .dirty_kib_s = n->dirty_kib_s, .way = WAY_LIVE};
-    struct exit_line l = {.lanes = 1};
+    struct leaving_vm typical = {.kib = n->kib, .dirty_kib_s = n->dirty_kib_s, .way = WAY_LIVE};
+    struct exit_capacity l = {.lanes = 1};
 
     if (n->line_kib_s == 0) {
         return LANES_UNKNOWN;
     }
-    pace_line(n, &l);
+    pace_get_bandwidth(n, &l);
     typical.takes_ms[WAY_LIVE] = n->begin_ms;
-    return forecast_lanes(&typical, &l);
+    return forecast_best_parallelism(&typical, &l);
 }

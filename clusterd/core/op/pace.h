@@ -34,34 +34,34 @@ struct vm_pace {
 };
 
 /* Defaults for figures that have not been measured. */
-#define GUESS_KIB_S      (110 * 1024) /* a 1 Gbit/s link */
-#define GUESS_BEGIN_MS   1000
-#define GUESS_STILL_MS   300 /* QEMU's default downtime limit */
-#define GUESS_DISK_KIB_S (200 * 1024)
-#define GUESS_STOP_MS    60000 /* for a guest to shut down and boot elsewhere */
+#define GUESS_KIB_S       (110 * 1024) /* a 1 Gbit/s link */
+#define GUESS_BEGIN_MS    1000
+#define GUESS_DOWNTIME_MS 300 /* QEMU's default downtime limit */
+#define GUESS_DISK_KIB_S  (200 * 1024)
+#define GUESS_STOP_MS     60000 /* for a guest to shut down and boot elsewhere */
 
 /*
  * Records a successful live migration. `said` is the agent's statistics ("total_ms=… bytes=… rate_mib_s=…
  * dirty_mib_s=… downtime_ms=…"); figures may be missing. took_ms is the job's duration, `others` the
  * number of simultaneous migrations from the node, and `level` the cluster's feature level.
  */
-void pace_migrated(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms, unsigned others,
-                   unsigned level);
+void pace_record_migration(struct pace *n, struct vm_pace *vm, const char *said, uint32_t took_ms,
+                           unsigned others, unsigned level);
 /* Records the bandwidth of an aborted live migration. `said` is "bytes=… rate_mib_s=… …". */
-void pace_tried(struct pace *n, const char *said, unsigned others, unsigned level);
+void pace_record_aborted(struct pace *n, const char *said, unsigned others, unsigned level);
 /* These record a save ("bytes=… save_ms=… fsync_ms=… checksum_ms=…") and a restore ("checksum_ms=…
  * restore_ms=…"). A restore's size is taken from the VM's statistics. */
-void pace_saved(struct pace *n, struct vm_pace *vm, const char *said, unsigned level);
-void pace_restored(struct pace *n, const struct vm_pace *vm, const char *said);
+void pace_record_save(struct pace *n, struct vm_pace *vm, const char *said, unsigned level);
+void pace_record_restore(struct pace *n, const struct vm_pace *vm, const char *said);
 /* Returns the number after "KEY=" in an agent's statistics, or 0 if the key is missing. */
-uint64_t pace_figure(const char *said, const char *key);
+uint64_t pace_parse_number(const char *said, const char *key);
 /* Sets the bandwidths in *l to the measured values, or to the default. */
-void pace_line(const struct pace *n, struct exit_line *l);
+void pace_get_bandwidth(const struct pace *n, struct exit_capacity *l);
 /* Returns the link's peak bandwidth in KiB/s. Returns 0 if it is unknown, or so old that the next
  * migration should measure it again. */
-uint32_t pace_known_line(const struct pace *n);
+uint32_t pace_known_bandwidth(const struct pace *n);
 /* Returns the best number of simultaneous migrations for a node with these statistics, or 2 if there are
  * none. */
-uint32_t pace_lanes(const struct pace *n);
+uint32_t pace_best_parallelism(const struct pace *n);
 
 #endif

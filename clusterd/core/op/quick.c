@@ -6,7 +6,7 @@
 #include "core/guest/guest.h"
 #include "core/op/op.h"
 
-static int check(struct apply *a, const struct vm *vm)
+static int quick_check(struct apply *a, const struct vm *vm)
 {
     if (check_savable(a, vm) != 0 || member_check_pause(a, vm, "moved by quick migration") != 0) {
         return a->out->rc;
@@ -21,37 +21,38 @@ static int check(struct apply *a, const struct vm *vm)
 
 /* Whether warm saves are disabled. They need QUICK_WARM_LEVEL, because older nodes ignore the target's
  * claim. */
-static bool is_cold(const struct state *s)
+static bool warm_save_disabled(const struct state *s)
 {
     return s->opt.quick_method == QUICK_COLD || s->level < QUICK_WARM_LEVEL;
 }
 
 /* Whether the target might read stale data. With quick_method=auto, a passed image lock test between the
  * two nodes is the evidence that one sees the other's writes immediately (C5). */
-static bool may_be_late(const struct state *s, const struct vm *vm, uint32_t to)
+static bool target_may_read_stale(const struct state *s, const struct vm *vm, uint32_t to)
 {
     return s->opt.quick_method != QUICK_WARM && !vm_locks_proven(s, vm, vm->claim[0].node, to);
 }
 
 /* Returns why the VM must be paused for the whole save, or NULL if a warm save is possible. */
-static const char *why_cold(const struct decide *d, const struct vm *vm, uint32_t to)
+static const char *why_not_warm(const struct decide *d, const struct vm *vm, uint32_t to)
 {
-    return is_cold(d->s)                     ? "quick_method=cold"
+    return warm_save_disabled(d->s)          ? "quick_method=cold"
            : vm_exclusive(d->s, vm) != NULL  ? "only one node at a time can mount the VM's volume"
            : vm->claim[0].obs != OBS_RUNNING ? "the VM was already paused"
            : vm_stuck_live(vm) != NULL       ? vm_stuck_live(vm) /* its cached writes arrive late (C4) */
            : vm_device(d->s, vm) != NULL     ? "the VM has a block device or network disk"
-           : may_be_late(d->s, vm, to) ? "disk image locks are not known to work between the two nodes, so "
-                                         "the target node might read outdated disk data"
-                                       : NULL;
+           : target_may_read_stale(d->s, vm, to)
+               ? "disk image locks are not known to work between the two nodes, so "
+                 "the target node might read outdated disk data"
+               : NULL;
 }
 
-bool quick_runs_on(const struct decide *d, const struct vm *vm)
+bool quick_can_be_warm(const struct decide *d, const struct vm *vm)
 {
     node_set to = vm->claims == 1 ? d->open & ~NODE_BIT(vm->claim[0].node) : 0;
 
     for (; to != 0; to &= to - 1) {
-        if (why_cold(d, vm, (uint32_t)__builtin_ctzll(to) + 1) == NULL) {
+        if (why_not_warm(d, vm, (uint32_t)__builtin_ctzll(to) + 1) == NULL) {
             return true;
         }
     }
@@ -60,13 +61,13 @@ bool quick_runs_on(const struct decide *d, const struct vm *vm)
 
 /* Schedules the save. For a warm save, the target gets a claim and reads the memory while it is written
  * (C1). */
-static void save(struct decide *d, const struct vm *vm, uint32_t to, const char *why)
+static void emit_save_job(struct decide *d, const struct vm *vm, uint32_t to, const char *why)
 {
-    const char *cold = why_cold(d, vm, to);
+    const char *cold = why_not_warm(d, vm, to);
     char text[TEXT_SIZE];
     struct event *e;
 
-    if (is_cold(d->s) || vm_exclusive(d->s, vm) != NULL) {
+    if (warm_save_disabled(d->s) || vm_exclusive(d->s, vm) != NULL) {
         text_copy(text, sizeof text, why);
     } else {
         text_format(text, sizeof text, "%.300s; the VM %s%s", why,
@@ -81,7 +82,7 @@ static void save(struct decide *d, const struct vm *vm, uint32_t to, const char 
     }
 }
 
-static void next(struct decide *d, const struct vm *vm, const struct op *o)
+static void quick_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
     char why[TEXT_SIZE];
@@ -107,7 +108,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     }
     if (vm->claims == 0 || vm->saved.tag != 0 ||
         ((c->obs == OBS_RUNNING || vm->suspended) && c->node != o->from)) {
-        bring_up(d, vm, o);
+        decide_bring_up(d, vm, o);
         return;
     }
     if (o->to == o->from) { /* no other node could restore the VM */
@@ -130,8 +131,8 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     to = vm_exclusive(d->s, vm) != NULL ? exclusive_quick_target(d, vm, o, why)
                                         : move_target(d, vm, o, c->node, why);
     if (to != 0) {
-        save(d, vm, to, why);
+        emit_save_job(d, vm, to, why);
     }
 }
 
-const struct op_driver op_quick = {.check = check, .next_of_vm = next};
+const struct op_driver op_quick = {.check = quick_check, .next_of_vm = quick_next};

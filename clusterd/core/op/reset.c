@@ -4,19 +4,19 @@
  */
 #include "core/op/op.h"
 
-static int begin(struct apply *a)
+static int reset_begin(struct apply *a)
 {
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     struct op *o;
 
-    if (vm == NULL || vm_not_busy(a, vm) != 0) {
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
     if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING) {
         return reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be reset", vm->name,
                       vm_state_text(a->s, vm));
     }
-    o = vm_begin(a, vm, OP_RESET);
+    o = vm_begin_op(a, vm, OP_RESET);
     if (o == NULL) {
         return a->out->rc;
     }
@@ -25,7 +25,7 @@ static int begin(struct apply *a)
 }
 
 /* Clears the guest's status after a reset. The node reports it again when the guest agent responds. */
-static void ended(struct apply *a, const struct op *o)
+static void reset_ended(struct apply *a, const struct op *o)
 {
     struct vm *vm = state_vm(a->s, o->subject);
 
@@ -34,7 +34,7 @@ static void ended(struct apply *a, const struct op *o)
     }
 }
 
-static void next(struct decide *d, const struct vm *vm, const struct op *o)
+static void reset_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->claims == 0) {
         decide_op_failed(d, o, "the VM has stopped");
@@ -49,4 +49,4 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
 }
 
 const struct op_driver op_reset = {
-    .command = EV_CMD_VM_RESET, .begin = begin, .ended = ended, .next_of_vm = next};
+    .command = EV_CMD_VM_RESET, .begin = reset_begin, .ended = reset_ended, .next_of_vm = reset_next};

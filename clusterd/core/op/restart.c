@@ -16,7 +16,7 @@ static bool may_be_elsewhere(const struct vm *vm)
 
 /* Requires --restart. This runs after all other checks, so the operator is asked to confirm only a restart
  * that can happen. */
-static int check(struct apply *a, const struct vm *vm)
+static int restart_check(struct apply *a, const struct vm *vm)
 {
     const struct node *to = state_node(a->s, a->e->to);
 
@@ -29,7 +29,7 @@ static int check(struct apply *a, const struct vm *vm)
     return RC_REFUSED;
 }
 
-static void shut_down(struct decide *d, const struct vm *vm, const struct op *o)
+static void emit_shutdown_job(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char why[TEXT_SIZE], text[TEXT_SIZE];
     uint32_t to = move_target(d, vm, o, o->from, why);
@@ -45,7 +45,7 @@ static void shut_down(struct decide *d, const struct vm *vm, const struct op *o)
     }
 }
 
-static void next(struct decide *d, const struct vm *vm, const struct op *o)
+static void restart_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     const struct claim *c = &vm->claim[0];
     bool came_back = o->to == o->from;
@@ -54,7 +54,7 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     if (vm->wanted != WANT_RUNNING) {
         decide_op_failed(d, o, "the VM's desired state is no longer 'running'");
     } else if (vm->claims == 0 || c->node != o->from || (came_back && c->obs != OBS_RUNNING)) {
-        bring_up(d, vm, o); /* starts only once the source's claim is gone (S1) */
+        decide_bring_up(d, vm, o); /* starts only once the source's claim is gone (S1) */
     } else if (came_back) {
         text_format(why, sizeof why, "the VM was shut down, and started again on its source node: %.300s",
                     o->error[0] != '\0' ? o->error : "no other node could take it");
@@ -66,8 +66,8 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
                          "the VM was not shut down, because it cannot start until another node, host or site "
                          "has reported that it does not run the VM");
     } else {
-        shut_down(d, vm, o);
+        emit_shutdown_job(d, vm, o);
     }
 }
 
-const struct op_driver op_restart = {.check = check, .next_of_vm = next};
+const struct op_driver op_restart = {.check = restart_check, .next_of_vm = restart_next};

@@ -13,7 +13,7 @@
 /* ---- beginning and finishing the operation ---- */
 
 /* Whether any VM that a drain moved off the node has not failed back yet. */
-static bool has_vms_away(const struct state *s, const struct node *n)
+static bool has_vms_to_fail_back(const struct state *s, const struct node *n)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         if (s->vm[i]->home == n->id) {
@@ -24,7 +24,7 @@ static bool has_vms_away(const struct state *s, const struct node *n)
 }
 
 /* Rejects `--failback later` unless the feature level allows it and quiet_hours is set. */
-static int check_later(struct apply *a)
+static int check_failback_later(struct apply *a)
 {
     if (a->s->level < 6) {
         a->out->rc = refuse_level(&a->out->err, "--failback later", 6, a->s->level);
@@ -47,7 +47,7 @@ void resume_node(const struct apply *a, struct node *n, bool keep_homes)
     }
 }
 
-static int begin(struct apply *a)
+static int resume_begin(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     const char *failback = event_get(a->e, "failback");
@@ -55,7 +55,7 @@ static int begin(struct apply *a)
     bool later = failback != NULL && strcmp(failback, "later") == 0;
     struct op *o = NULL, *old;
 
-    if (n == NULL || rolling_check_free(a, n) != 0) {
+    if (n == NULL || rolling_check_not_updating(a, n) != 0) {
         return a->out->rc;
     }
     if (n->sleep.state != SLEEP_AWAKE) { /* the host may be about to power off (N7) */
@@ -63,15 +63,15 @@ static int begin(struct apply *a)
         advise(a, "wake it: clusterctl node wake %s", n->name);
         return RC_REFUSED;
     }
-    if (later && check_later(a) != 0) {
+    if (later && check_failback_later(a) != 0) {
         return a->out->rc;
     }
     if (n->unsteady && n->mode == MODE_ACTIVE && !now && !later) {
-        losses_forget(n);
+        losses_reset(n);
         return 0;
     }
     /* A reboot ends an until-boot drain, but failback is still allowed. */
-    if (n->mode == MODE_ACTIVE && ((!now && !later) || n->op != 0 || !has_vms_away(a->s, n))) {
+    if (n->mode == MODE_ACTIVE && ((!now && !later) || n->op != 0 || !has_vms_to_fail_back(a->s, n))) {
         return reject(a, RC_REFUSED, "node '%s' is already active", n->name);
     }
     if (node_is_leaving(a->s, n)) {
@@ -99,7 +99,7 @@ static int begin(struct apply *a)
         op_finish(a, old, OPS_CANCELLED, "the node was resumed");
         o = state_op(a->s, id);
     }
-    losses_forget(n);
+    losses_reset(n);
     n->op = o ? o->id : 0;
     n->home_later = later;
     a->s->rolling.failed_ms =
@@ -109,7 +109,7 @@ static int begin(struct apply *a)
 }
 
 /* Begins a postponed failback, because the quiet hours have begun. */
-static int decided(struct apply *a)
+static int resume_decided(struct apply *a)
 {
     struct node *n = state_node(a->s, a->e->node);
     struct op *o;
@@ -129,7 +129,7 @@ static int decided(struct apply *a)
 
 /* Drops the failback of the VMs that have not returned. If the cluster itself cancelled the operation, as
  * when the host shuts down, they can still fail back later. */
-static void ended(struct apply *a, const struct op *o)
+static void resume_ended(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -145,20 +145,21 @@ static void ended(struct apply *a, const struct op *o)
 
 /* ---- failback of one VM ---- */
 
-bool stays_from_home(const struct decide *d, const struct vm *vm)
+bool failback_skips_vm(const struct decide *d, const struct vm *vm)
 {
     /* A VM on an exclusive volume stays with the volume and its other VMs (D5). */
-    return vm->claims != 0 && (vm_own_way(d, vm) == OP_NONE || vm_exclusive(d->s, vm) != NULL ||
-                               (vm->home != 0 && (optimize_no_worse(d, vm) & NODE_BIT(vm->home)) == 0));
+    return vm->claims != 0 &&
+           (vm_preferred_move_kind(d, vm) == OP_NONE || vm_exclusive(d->s, vm) != NULL ||
+            (vm->home != 0 && (optimize_acceptable_nodes(d, vm) & NODE_BIT(vm->home)) == 0));
 }
 
-void go_home(struct decide *d, const struct vm *vm, const struct op *resume)
+void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
 {
     const struct place p = {.prefer = resume->node, .need_room = vm->claims != 0};
     bool soon = false, fits;
     char why[TEXT_SIZE];
 
-    if (stays_from_home(d, vm)) {
+    if (failback_skips_vm(d, vm)) {
         return;
     }
     fits = vm->plan == resume->node || place_fits(d, vm, resume->node, &p, &soon, why);
@@ -177,15 +178,15 @@ void go_home(struct decide *d, const struct vm *vm, const struct op *resume)
         return;
     }
     (void)decide_emit_begin(
-        d, vm, vm_own_way(d, vm) == OP_QUICK && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_LIVE, resume->id,
-        vm->claim[0].node, resume->node, "failback to the VM's original node");
+        d, vm, vm_preferred_move_kind(d, vm) == OP_QUICK && vm_moves_saved(d->s, vm) ? OP_QUICK : OP_LIVE,
+        resume->id, vm->claim[0].node, resume->node, "failback to the VM's original node");
 }
 
 /* Whether the VM cannot fail back now, so that the operation must not wait for it (L2). */
-static bool home_blocked(const struct decide *d, const struct vm *vm)
+static bool failback_is_blocked(const struct decide *d, const struct vm *vm)
 {
-    return half_stays(vm) || (vm->op == 0 && (vm_unheard(d, vm) != 0 || stays_from_home(d, vm))) ||
-           (vm_comes_back(vm) && starts_nowhere(d, vm));
+    return vm_stays_unresolved(vm) || (vm->op == 0 && (vm_unheard(d, vm) != 0 || failback_skips_vm(d, vm))) ||
+           (vm_comes_back(vm) && vm_cannot_start_now(d, vm));
 }
 
 /* ---- failback of all VMs ---- */
@@ -195,7 +196,7 @@ void failback_decide(struct decide *d, const struct node *n)
     struct event *e;
 
     if (!n->home_later || n->mode != MODE_ACTIVE || n->op != 0 || !d->w->quiet || !decide_ready(d, n->id) ||
-        !has_vms_away(d->s, n)) {
+        !has_vms_to_fail_back(d->s, n)) {
         return;
     }
     e = decide_emit(d, EV_OP_BEGIN,
@@ -207,7 +208,7 @@ void failback_decide(struct decide *d, const struct node *n)
     }
 }
 
-static void next(struct decide *d, const struct op *o)
+static void resume_next(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
 
@@ -224,12 +225,15 @@ static void next(struct decide *d, const struct op *o)
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        if (vm->home == o->node && (vm->owner != o->node || vm->op != 0) && !home_blocked(d, vm)) {
+        if (vm->home == o->node && (vm->owner != o->node || vm->op != 0) && !failback_is_blocked(d, vm)) {
             return;
         }
     }
     decide_op_end(d, o, OPS_DONE, "all VMs that could fail back have returned to the node");
 }
 
-const struct op_driver op_resume = {
-    .command = EV_CMD_NODE_RESUME, .begin = begin, .decided = decided, .ended = ended, .next = next};
+const struct op_driver op_resume = {.command = EV_CMD_NODE_RESUME,
+                                    .begin = resume_begin,
+                                    .decided = resume_decided,
+                                    .ended = resume_ended,
+                                    .next = resume_next};

@@ -6,7 +6,7 @@
 #include "core/op/op.h"
 #include "core/site/site.h"
 
-static int check(struct apply *a, const struct vm *vm)
+static int save_check(struct apply *a, const struct vm *vm)
 {
     if (vm->claims != 1 || vm->claim[0].obs != OBS_RUNNING) {
         return reject(a, RC_REFUSED, "VM '%s' is %s; only a running VM can be saved", vm->name,
@@ -16,24 +16,24 @@ static int check(struct apply *a, const struct vm *vm)
 }
 
 /* The save failed or was cancelled, so a VM that still exists should keep running. */
-static void undone(struct vm *vm, bool cancelled)
+static void save_undone(struct vm *vm, bool cancelled)
 {
     (void)cancelled;
     if (vm->claims != 0) {
-        vm_should_run(vm);
+        vm_set_wanted_running(vm);
     }
 }
 
 /* In such a migration QEMU pauses the guest itself, so a pause through libvirt must be an operator's. */
 void save_note_suspended(const struct apply *a, struct vm *vm, enum obs_state seen)
 {
-    if (a->s->level >= REPLICA_LIVE_LEVEL && vm_goes_live(a->s, vm) && seen == OBS_PAUSED &&
+    if (a->s->level >= REPLICA_LIVE_LEVEL && vm_is_failing_over_live(a->s, vm) && seen == OBS_PAUSED &&
         event_get(a->e, "suspended") != NULL) {
         vm->suspended = true;
     }
 }
 
-static void next(struct decide *d, const struct vm *vm, const struct op *o)
+static void save_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->claims == 0) {
         if (vm->saved.tag != 0) {
@@ -59,4 +59,4 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     }
 }
 
-const struct op_driver op_save = {.check = check, .undone = undone, .next_of_vm = next};
+const struct op_driver op_save = {.check = save_check, .undone = save_undone, .next_of_vm = save_next};

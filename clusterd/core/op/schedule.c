@@ -52,7 +52,7 @@ int deadline_schedule(struct apply *a)
     return 0;
 }
 
-void schedule_forget_node(struct apply *a, uint32_t node)
+void schedule_cancel_for_node(struct apply *a, uint32_t node)
 {
     for (unsigned i = 0; i < a->s->ops; i++) {
         if (op_is_scheduled(&a->s->op[i]) && a->s->op[i].node == node) {

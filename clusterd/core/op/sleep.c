@@ -35,7 +35,7 @@ bool sleep_keeps_quorum(const struct state *s, node_set with, node_set without)
     return running >= all / 2 + 1 + (s->opt.spare_nodes > 1 ? s->opt.spare_nodes : 1);
 }
 
-static void become(const struct apply *a, struct node *n, enum node_sleep state)
+static void set_sleep_state(const struct apply *a, struct node *n, enum node_sleep state)
 {
     n->sleep.state = state;
     n->sleep.changed_ms = a->e->time_ms;
@@ -44,7 +44,7 @@ static void become(const struct apply *a, struct node *n, enum node_sleep state)
 
 static void return_to_service(const struct apply *a, struct node *n)
 {
-    become(a, n, SLEEP_AWAKE);
+    set_sleep_state(a, n, SLEEP_AWAKE);
     n->mode = MODE_ACTIVE;
     n->until_boot = false;
 }
@@ -110,7 +110,7 @@ int sleep_begin(struct apply *a)
     n->mode = MODE_DRAINING;
     n->until_boot = true;
     n->home_later = false;
-    become(a, n, SLEEP_EMPTYING);
+    set_sleep_state(a, n, SLEEP_EMPTYING);
     return 0;
 }
 
@@ -149,7 +149,7 @@ void sleep_decide(struct decide *d, const struct node *n)
     }
 }
 
-bool job_is_of_sleep(enum job_kind kind)
+bool is_power_saving_job(enum job_kind kind)
 {
     return kind == JOB_POWER_OFF || kind == JOB_POWER_ON || kind == JOB_WAKE_ON_LAN;
 }
@@ -168,7 +168,7 @@ int sleep_apply_job(struct apply *a, enum job_kind kind)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     if (kind == JOB_POWER_OFF) {
-        become(a, n, SLEEP_OFF);
+        set_sleep_state(a, n, SLEEP_OFF);
     } else if (o != NULL && o->kind == OP_WAKE) {
         o->phase |= WAKE_PAUSED;
     }
@@ -192,7 +192,7 @@ void sleep_job_ended(struct apply *a, const struct job *j, const char *failure)
 
 /* ---- waking ---- */
 
-static int begin(struct apply *a)
+static int wake_begin(struct apply *a)
 {
     struct node *n = the_node(a, a->e->node);
     struct op *o, *drain;
@@ -210,7 +210,7 @@ static int begin(struct apply *a)
     }
     if (n->sleep.state != SLEEP_EMPTYING) {
         n->op = o->id;
-        become(a, n, SLEEP_WAKING);
+        set_sleep_state(a, n, SLEEP_WAKING);
         return 0;
     }
     drain = state_op(a->s, n->op);
@@ -232,12 +232,12 @@ void sleep_node_up(struct apply *a, struct node *n, bool new_boot)
     }
     n->sleep.verified = n->sleep.verified || (o != NULL && o->kind == OP_WAKE && (o->phase & WAKE_SENT) != 0);
     op_end_of_node(a, n->id, OP_WAKE, OPS_DONE, NULL);
-    become(a, n, SLEEP_AWAKE); /* the reboot ends its until_boot drain */
+    set_sleep_state(a, n, SLEEP_AWAKE); /* the reboot ends its until_boot drain */
 }
 
 /* Handles a wake-up that failed or was cancelled. A host that is still running after all attempts never
  * shut down, and returns to service. */
-static void ended(struct apply *a, const struct op *o)
+static void wake_ended(struct apply *a, const struct op *o)
 {
     struct node *n = state_node(a->s, o->node);
 
@@ -245,12 +245,12 @@ static void ended(struct apply *a, const struct op *o)
         return;
     }
     if (o->state == OPS_CANCELLED) {
-        become(a, n, SLEEP_OFF);
+        set_sleep_state(a, n, SLEEP_OFF);
         return;
     }
     n->sleep.verified = false;
     if (n->state == NODE_OFFLINE) {
-        become(a, n, SLEEP_FAILED);
+        set_sleep_state(a, n, SLEEP_FAILED);
         text_copy(n->error, sizeof n->error, o->error);
     } else {
         return_to_service(a, n);
@@ -308,7 +308,7 @@ static void power_on(struct decide *d, const struct op *o, const struct node *n)
     }
 }
 
-static void next(struct decide *d, const struct op *o)
+static void wake_next(struct decide *d, const struct op *o)
 {
     const struct node *n = state_node(d->s, o->node);
     char why[TEXT_SIZE];
@@ -326,5 +326,8 @@ static void next(struct decide *d, const struct op *o)
     }
 }
 
-const struct op_driver op_wake = {
-    .command = EV_CMD_NODE_WAKE, .begin = begin, .decided = begin, .ended = ended, .next = next};
+const struct op_driver op_wake = {.command = EV_CMD_NODE_WAKE,
+                                  .begin = wake_begin,
+                                  .decided = wake_begin,
+                                  .ended = wake_ended,
+                                  .next = wake_next};

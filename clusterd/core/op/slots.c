@@ -4,14 +4,15 @@
  */
 #include "core/op/op.h"
 
-uint32_t moves_at_once(const struct state *s, uint32_t node)
+uint32_t migration_limit(const struct state *s, uint32_t node)
 {
-    return s->opt.migrations_per_node != 0 ? s->opt.migrations_per_node : pace_lanes(&s->node[node].pace);
+    return s->opt.migrations_per_node != 0 ? s->opt.migrations_per_node
+                                           : pace_best_parallelism(&s->node[node].pace);
 }
 
-static bool is_full(struct decide *d, uint32_t node, uint32_t moves, const char *way)
+static bool migration_limit_reached(struct decide *d, uint32_t node, uint32_t moves, const char *way)
 {
-    if (d->s->shows_all || moves < moves_at_once(d->s, node)) {
+    if (d->s->shows_all || moves < migration_limit(d->s, node)) {
         return false;
     }
     decide_note(d, "migration limit reached: %u in progress %s node '%s' (migrations_per_node)", moves, way,
@@ -19,9 +20,10 @@ static bool is_full(struct decide *d, uint32_t node, uint32_t moves, const char 
     return true;
 }
 
-bool move_slot(struct decide *d, uint32_t from, uint32_t to)
+bool take_migration_slot(struct decide *d, uint32_t from, uint32_t to)
 {
-    if (is_full(d, from, d->leaving[from], "from") || is_full(d, to, d->arriving[to], "to")) {
+    if (migration_limit_reached(d, from, d->leaving[from], "from") ||
+        migration_limit_reached(d, to, d->arriving[to], "to")) {
         return false;
     }
     d->leaving[from]++;

@@ -9,7 +9,7 @@
 
 int vm_start(struct apply *a, struct vm *vm, uint32_t to)
 {
-    struct op *o = vm_begin(a, vm, OP_START);
+    struct op *o = vm_begin_op(a, vm, OP_START);
 
     if (o == NULL) {
         return a->out->rc;
@@ -20,8 +20,8 @@ int vm_start(struct apply *a, struct vm *vm, uint32_t to)
         o->phase |= event_get(a->e, "confirm_images") != NULL ? START_CONFIRMED : 0;
         memset(vm->images.refusal, 0, sizeof vm->images.refusal);
     }
-    vm_begins_anew(vm);
-    vm_should_run(vm);
+    vm_reset_failures(vm);
+    vm_set_wanted_running(vm);
     vm->suspended = false;
     vm->conflicts = 0;
     resume_forget_failures(vm);
@@ -31,7 +31,7 @@ int vm_start(struct apply *a, struct vm *vm, uint32_t to)
 
 /* Checks the node that the operator named. If a disk path refers to different devices on different nodes,
  * naming a node selects that node's device (D1). */
-static int check_wish(struct apply *a, struct vm *vm, uint32_t to)
+static int check_requested_node(struct apply *a, struct vm *vm, uint32_t to)
 {
     uint64_t ran = vm->files_ran;
     node_set lacks = vm->lacks, lacks_feature = vm->lacks_feature;
@@ -51,11 +51,11 @@ static int check_wish(struct apply *a, struct vm *vm, uint32_t to)
     return a->out->rc;
 }
 
-static int begin(struct apply *a)
+static int start_begin(struct apply *a)
 {
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
 
-    if (vm == NULL || vm_not_busy(a, vm) != 0) {
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
     if (vm->claims == 1 && vm->claim[0].obs == OBS_RUNNING && vm->wanted == WANT_RUNNING) {
@@ -73,13 +73,13 @@ static int begin(struct apply *a)
     if (replica_check_start(a, vm) != 0 || (vm->claims == 0 && shared_check_start(a, vm) != 0)) {
         return a->out->rc;
     }
-    if (a->e->to != 0 && check_wish(a, vm, a->e->to) != 0) {
+    if (a->e->to != 0 && check_requested_node(a, vm, a->e->to) != 0) {
         return a->out->rc;
     }
     return vm_start(a, vm, a->e->to);
 }
 
-static void undone(struct vm *vm, bool cancelled)
+static void start_undone(struct vm *vm, bool cancelled)
 {
     if (cancelled && vm->claims == 0) {
         vm->wanted = vm_is_saved(vm) ? WANT_SAVED : WANT_STOPPED;
@@ -87,4 +87,4 @@ static void undone(struct vm *vm, bool cancelled)
 }
 
 const struct op_driver op_start = {
-    .command = EV_CMD_VM_START, .begin = begin, .undone = undone, .next_of_vm = bring_up};
+    .command = EV_CMD_VM_START, .begin = start_begin, .undone = start_undone, .next_of_vm = decide_bring_up};

@@ -4,14 +4,14 @@
 #include "core/op/storage_firmware.h"
 
 /* Whether the VM was restored but is still paused. Its saved state is already marked as used (S7). */
-static bool has_yet_to_run(const struct vm *vm)
+static bool is_restored_but_paused(const struct vm *vm)
 {
     return vm->saved.tag != 0 && vm->saved.consumed && vm->claims == 1 && vm->claim[0].obs == OBS_PAUSED;
 }
 
-static int check(struct apply *a, const struct vm *vm)
+static int stop_check(struct apply *a, const struct vm *vm)
 {
-    if ((a->e->flags & EVF_FORCE) == 0 && has_yet_to_run(vm)) {
+    if ((a->e->flags & EVF_FORCE) == 0 && is_restored_but_paused(vm)) {
         (void)reject(a, RC_REFUSED,
                      "VM '%s' was restored but is still paused, so its guest cannot shut down; stopping it "
                      "now would lose its memory state",
@@ -27,14 +27,14 @@ static int check(struct apply *a, const struct vm *vm)
 
 /* Whether this stop cancels a running start. The start's job finishes first, so that it is known what to
  * stop (C1). */
-static bool ends_a_start(const struct apply *a, const struct vm *vm, const struct op *o)
+static bool cancels_start(const struct apply *a, const struct vm *vm, const struct op *o)
 {
     return a->s->level >= 3 && o->kind == OP_START && vm->job != 0 && (a->e->flags & EVF_SAVE) == 0;
 }
 
 /* Whether this stop cancels a storage migration, which could take hours. The copy is aborted first, and
  * then the VM stops. */
-static bool ends_a_copy(const struct apply *a, const struct vm *vm, const struct op *o)
+static bool cancels_disk_copy(const struct apply *a, const struct vm *vm, const struct op *o)
 {
     const struct job *j = state_job(a->s, vm->job);
 
@@ -42,9 +42,9 @@ static bool ends_a_copy(const struct apply *a, const struct vm *vm, const struct
            (o->phase & FIRMWARE_SAVED) == 0 && (a->e->flags & EVF_SAVE) == 0;
 }
 
-static int begin(struct apply *a)
+static int stop_begin(struct apply *a)
 {
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     bool save = (a->e->flags & EVF_SAVE) != 0, force = (a->e->flags & EVF_FORCE) != 0;
     enum op_kind kind = save ? OP_SAVE : OP_STOP;
     struct op *o, *old;
@@ -59,8 +59,8 @@ static int begin(struct apply *a)
      * because its parent would begin it again. */
     turn = old != NULL && old->parent != 0 && vm_move_waits(a->s, vm) != 0;
     /* A VM that is only waiting to start can be stopped immediately. */
-    if (old != NULL && !ends_a_start(a, vm, old) && !ends_a_copy(a, vm, old) &&
-        (vm->job != 0 || (old->kind != OP_START && !turn)) && vm_not_busy(a, vm) != 0) {
+    if (old != NULL && !cancels_start(a, vm, old) && !cancels_disk_copy(a, vm, old) &&
+        (vm->job != 0 || (old->kind != OP_START && !turn)) && check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
     if (usable && !force && vm->wanted != WANT_RUNNING) {
@@ -78,7 +78,7 @@ static int begin(struct apply *a)
     if (old != NULL) {
         op_finish(a, old, OPS_CANCELLED, "the VM was stopped");
     }
-    o = vm_begin(a, vm, kind);
+    o = vm_begin_op(a, vm, kind);
     if (o == NULL) {
         return a->out->rc;
     }
@@ -89,14 +89,14 @@ static int begin(struct apply *a)
     }
     /* A saved VM that could not be restored stays saved: only --force discards the saved state (S7). */
     vm->wanted = save || (usable && !force) ? WANT_SAVED : WANT_STOPPED;
-    vm_begins_anew(vm);
+    vm_reset_failures(vm);
     return 0;
 }
 
-static void undone(struct vm *vm, bool cancelled)
+static void stop_undone(struct vm *vm, bool cancelled)
 {
     if (cancelled && vm->claims != 0) {
-        vm_should_run(vm);
+        vm_set_wanted_running(vm);
     }
 }
 
@@ -115,7 +115,7 @@ static const char *why_stop(const struct state *s, const struct op *o)
                : "a stop of the VM was requested";
 }
 
-static void next(struct decide *d, const struct vm *vm, const struct op *o)
+static void stop_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     struct event *e;
 
@@ -138,5 +138,8 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     }
 }
 
-const struct op_driver op_stop = {
-    .command = EV_CMD_VM_STOP, .begin = begin, .check = check, .undone = undone, .next_of_vm = next};
+const struct op_driver op_stop = {.command = EV_CMD_VM_STOP,
+                                  .begin = stop_begin,
+                                  .check = stop_check,
+                                  .undone = stop_undone,
+                                  .next_of_vm = stop_next};

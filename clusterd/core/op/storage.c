@@ -107,7 +107,7 @@ static int check_volume(struct apply *a, const struct vm *vm, const char *name, 
 
 /* Checks that the volumes and disks in the command exist, and that each volume has enough free space. A
  * `bytes` pair gives the amount of data for the preceding volume. */
-static int check_wishes(struct apply *a, const struct vm *vm)
+static int check_requested_targets(struct apply *a, const struct vm *vm)
 {
     const struct event *e = a->e;
     const struct volume *v = NULL;
@@ -192,7 +192,7 @@ static int check_devices(struct apply *a, const struct vm *vm)
     char why[TEXT_SIZE] = "";
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (state_node(a->s, id) != NULL && copy_finds_devices(a->s, vm, id)) {
+        if (state_node(a->s, id) != NULL && copy_devices_identified(a->s, vm, id)) {
             return 0;
         }
         if (state_node(a->s, id) != NULL && why[0] == '\0') {
@@ -231,7 +231,8 @@ static int check_move(struct apply *a, const struct vm *vm)
 
 /* Writes the path of the VM's firmware directory, or "" if it has none. Returns the volume of
  * the VM's first disk. */
-static const struct volume *find_folder(const struct state *s, const struct vm *vm, char folder[PATH_SIZE])
+static const struct volume *find_firmware_dir(const struct state *s, const struct vm *vm,
+                                              char folder[PATH_SIZE])
 {
     const struct volume *first = NULL;
 
@@ -240,7 +241,7 @@ static const struct volume *find_folder(const struct state *s, const struct vm *
         const struct volume *v = vm_volume(s, vm->disk[i]);
         char path[PATH_SIZE];
 
-        if (v != NULL && copy_folder(vm, v->path, path) && path_is_below(vm->disk[i], path)) {
+        if (v != NULL && copy_firmware_dir(vm, v->path, path) && path_is_below(vm->disk[i], path)) {
             text_copy(folder, PATH_SIZE, path);
         } else if (first == NULL) {
             first = v;
@@ -254,12 +255,12 @@ static const struct volume *find_folder(const struct state *s, const struct vm *
         }
     }
     if (folder[0] == '\0' && first != NULL && volume_has_files(first)) {
-        (void)copy_folder(vm, first->path, folder);
+        (void)copy_firmware_dir(vm, first->path, folder);
     }
     return first;
 }
 
-static struct vm_copied *add(struct vm_copy *c, const char *from)
+static struct vm_copied *add_file(struct vm_copy *c, const char *from)
 {
     struct vm_copied *f = c->files < COPIES_MAX ? &c->file[c->files++] : NULL;
 
@@ -271,19 +272,19 @@ static struct vm_copied *add(struct vm_copy *c, const char *from)
 }
 
 /* Adds the files that an earlier storage migration left to be deleted. */
-static void keep_waste(const struct state *s, const struct vm *vm, struct vm_copy *c)
+static void carry_over_leftovers(const struct state *s, const struct vm *vm, struct vm_copy *c)
 {
     struct buf b = BUF_INIT;
     char *path, *end;
 
-    (void)copy_waste(s, vm, &b);
+    (void)copy_list_deletable(s, vm, &b);
     buf_u8(&b, 0);
     path = b.failed ? NULL : (char *)b.data;
     for (; path != NULL && (end = strchr(path, '\n')) != NULL; path = end + 1) {
         struct vm_copied *f;
 
         *end = '\0';
-        f = add(c, path);
+        f = add_file(c, path);
         if (f != NULL) {
             f->is = COPIED_WASTE;
         }
@@ -320,7 +321,7 @@ static bool name_copy(const struct state *s, const struct vm *vm, const struct v
                  : !copy_name(f->from, from != NULL ? from->path : "", to->path, tag, f->to)) {
             return false;
         }
-        taken = copy_is_named(s, f->to);
+        taken = copy_path_is_in_use(s, f->to);
         for (unsigned i = 0; i < c->files; i++) {
             taken = taken || (&c->file[i] != f && strcmp(c->file[i].to, f->to) == 0);
         }
@@ -331,7 +332,7 @@ static bool name_copy(const struct state *s, const struct vm *vm, const struct v
     return false;
 }
 
-static int too_long(struct apply *a, const char *what, const struct volume *to)
+static int reject_path_too_long(struct apply *a, const char *what, const struct volume *to)
 {
     (void)reject(a, RC_REFUSED, "the path of %.250s would be too long on volume '%s'", what, to->name);
     advise(a, "choose a volume with a shorter path: clusterctl volume list");
@@ -350,7 +351,7 @@ static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, con
     if (to == NULL || (from == to && target == NULL)) {
         return 0;
     }
-    if (vm_shares(vm, path)) { /* the copy would miss the other VMs' writes (D2) */
+    if (vm_shares_disk(vm, path)) { /* the copy would miss the other VMs' writes (D2) */
         (void)reject(a, RC_REFUSED, "disk '%.200s' of VM '%s' is shared, so it cannot be moved", path,
                      vm->name);
         advise(a,
@@ -367,43 +368,43 @@ static int add_disk(struct apply *a, const struct vm *vm, struct vm_copy *c, con
     if (other != NULL) {
         return 0; /* a shared template stays, as the copy's backing file */
     }
-    f = add(c, path);
+    f = add_file(c, path);
     if (f != NULL && target != NULL) {
         text_copy(f->to, sizeof f->to, target);
     } else if (f == NULL || !name_copy(a->s, vm, c, f, from, to)) {
-        return too_long(a, path, to);
+        return reject_path_too_long(a, path, to);
     }
     return 0;
 }
 
 /* Adds the VM's firmware directory and saved state, which follow its first disk (D4, C6). */
-static int add_others(struct apply *a, const struct vm *vm, struct vm_copy *c, const struct volume *to,
-                      const char *folder)
+static int add_firmware_and_state(struct apply *a, const struct vm *vm, struct vm_copy *c,
+                                  const struct volume *to, const char *folder)
 {
     const struct volume *from = vm_volume(a->s, vm->saved.path);
     struct vm_copied *f;
 
     if (vm_is_saved(vm) && from != NULL) { /* a saved state refers to the disks, so it is always rewritten */
-        f = add(c, vm->saved.path);
+        f = add_file(c, vm->saved.path);
         if (f == NULL || !name_copy(a->s, vm, c, f, from, to)) {
-            return too_long(a, WORDING(a->s, "the VM's saved state", "its saved state"), to);
+            return reject_path_too_long(a, WORDING(a->s, "the VM's saved state", "its saved state"), to);
         }
     }
     if (folder[0] != '\0' && !path_is_below(folder, to->path)) {
-        f = add(c, folder);
-        if (f == NULL || !copy_folder(vm, to->path, f->to)) {
-            return too_long(a, WORDING(a->s, "the VM's firmware directory", "the folder of its firmware"),
-                            to);
+        f = add_file(c, folder);
+        if (f == NULL || !copy_firmware_dir(vm, to->path, f->to)) {
+            return reject_path_too_long(
+                a, WORDING(a->s, "the VM's firmware directory", "the folder of its firmware"), to);
         }
     }
     return 0;
 }
 
 /* Whether the migration copies from or to a block device or network disk. */
-static bool moves_bare(const struct state *s, const struct vm_copy *c)
+static bool moves_non_file_disk(const struct state *s, const struct vm_copy *c)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
-        if (!volume_has_files(s->volume[i]) && copy_is_on(c, s->volume[i])) {
+        if (!volume_has_files(s->volume[i]) && copy_involves_volume(c, s->volume[i])) {
             return true;
         }
     }
@@ -431,7 +432,7 @@ static int check_mounts(struct apply *a, const struct vm_copy *c)
     for (unsigned i = 0; a->s->level >= TARGETS_LEVEL && i < a->s->volumes; i++) {
         const struct volume *v = a->s->volume[i];
 
-        if (!storage_can(v, STORAGE_HAND_OVER) || v->online == 0 || !copy_is_on(c, v)) {
+        if (!storage_can(v, STORAGE_HAND_OVER) || v->online == 0 || !copy_involves_volume(c, v)) {
             continue;
         }
         if (first != NULL && (first->online & v->online) == 0) {
@@ -451,20 +452,20 @@ static int check_mounts(struct apply *a, const struct vm_copy *c)
 
 /* Whether an earlier storage migration left the firmware directory behind, on a volume other than `to`
  * (D4). */
-static bool leaves_firmware(const struct state *s, const struct vm *vm, const char *folder,
-                            const struct volume *to)
+static bool firmware_left_behind(const struct state *s, const struct vm *vm, const char *folder,
+                                 const struct volume *to)
 {
     return s->level >= STORAGE_FIRMWARE_LEVEL && to != NULL && volume_has_files(to) && folder[0] != '\0' &&
-           copy_names(vm->disk, vm->disks, folder) && !path_is_below(folder, to->path);
+           disks_contain_path(vm->disk, vm->disks, folder) && !path_is_below(folder, to->path);
 }
 
 static int choose_files(struct apply *a, const struct vm *vm, struct vm_copy *c)
 {
     char folder[PATH_SIZE];
-    const struct volume *first = find_folder(a->s, vm, folder), *to = NULL;
+    const struct volume *first = find_firmware_dir(a->s, vm, folder), *to = NULL;
     unsigned before;
 
-    keep_waste(a->s, vm, c);
+    carry_over_leftovers(a->s, vm, c);
     before = c->files;
     for (unsigned i = 0; i < vm->disks; i++) {
         if (folder[0] != '\0' && path_is_below(vm->disk[i], folder)) {
@@ -479,7 +480,7 @@ static int choose_files(struct apply *a, const struct vm *vm, struct vm_copy *c)
             to = name != NULL ? state_volume(a->s, name) : first;
         }
     }
-    if (c->files == before && !leaves_firmware(a->s, vm, folder, to)) {
+    if (c->files == before && !firmware_left_behind(a->s, vm, folder, to)) {
         (void)reject(a, RC_REFUSED,
                      WORDING(a->s, "all movable disks of VM '%s' are already on the target volume",
                              "all disks of VM '%s' that can move are there already"),
@@ -487,13 +488,13 @@ static int choose_files(struct apply *a, const struct vm *vm, struct vm_copy *c)
         advise(a, "list the VM's disks: clusterctl vm show %s", vm->name);
         return RC_REFUSED;
     }
-    if (vm_is_saved(vm) && moves_bare(a->s, c)) {
+    if (vm_is_saved(vm) && moves_non_file_disk(a->s, c)) {
         return refuse_saved(a, vm);
     }
-    return to != NULL && volume_has_files(to) ? add_others(a, vm, c, to, folder) : 0;
+    return to != NULL && volume_has_files(to) ? add_firmware_and_state(a, vm, c, to, folder) : 0;
 }
 
-static struct vm_copy *read_copy(struct apply *a, const struct vm *vm)
+static struct vm_copy *plan_copy(struct apply *a, const struct vm *vm)
 {
     struct vm_copy *c = calloc(1, sizeof *c);
     const char *mode = event_get(a->e, "mode");
@@ -508,8 +509,8 @@ static struct vm_copy *read_copy(struct apply *a, const struct vm *vm)
     }
     c->tag = a->index;
     c->keep = event_get(a->e, "keep") != NULL;
-    c->quick =
-        mode != NULL ? strcmp(mode, "quick") == 0 : vm->set.migration == MIG_QUICK && member_rule(vm) == NULL;
+    c->quick = mode != NULL ? strcmp(mode, "quick") == 0
+                            : vm->set.migration == MIG_QUICK && vm_guests_rule(vm) == NULL;
     c->limit = event_get_u64(a->e, "limit", 0);
     if ((c->quick && member_check_pause(a, vm, "paused to copy its disks") != 0) ||
         choose_files(a, vm, c) != 0 || check_mounts(a, c) != 0) {
@@ -521,19 +522,19 @@ static struct vm_copy *read_copy(struct apply *a, const struct vm *vm)
 
 static struct op *begin_copy(struct apply *a)
 {
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     struct vm_copy *c;
     struct op *o;
 
-    if (vm == NULL || vm_not_busy(a, vm) != 0 || check_vm(a, vm) != 0 || check_devices(a, vm) != 0 ||
-        check_wishes(a, vm) != 0 || check_move(a, vm) != 0) {
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0 || check_vm(a, vm) != 0 || check_devices(a, vm) != 0 ||
+        check_requested_targets(a, vm) != 0 || check_move(a, vm) != 0) {
         return NULL;
     }
-    c = read_copy(a, vm);
+    c = plan_copy(a, vm);
     if (c == NULL) {
         return NULL;
     }
-    o = vm_begin(a, vm, OP_STORAGE);
+    o = vm_begin_op(a, vm, OP_STORAGE);
     if (o == NULL) {
         copy_free(c);
         return NULL;
@@ -546,7 +547,7 @@ static struct op *begin_copy(struct apply *a)
     return o;
 }
 
-static int begin(struct apply *a)
+static int storage_begin(struct apply *a)
 {
     return begin_copy(a) != NULL ? 0 : a->out->rc;
 }
@@ -556,7 +557,7 @@ static int begin(struct apply *a)
  * target node and no `bytes`. A refusal is stored in vm->error, so every message that begin_copy() can
  * produce here needs WORDING (A13).
  */
-static int decided(struct apply *a)
+static int storage_decided(struct apply *a)
 {
     const struct op *parent = state_op(a->s, a->e->id);
     struct op *o;
@@ -573,7 +574,7 @@ static int decided(struct apply *a)
 }
 
 const struct op_driver op_storage = {.command = EV_CMD_VM_STORAGE,
-                                     .begin = begin,
-                                     .decided = decided,
+                                     .begin = storage_begin,
+                                     .decided = storage_decided,
                                      .ended = storage_firmware_op_ended,
                                      .next_of_vm = storage_next};

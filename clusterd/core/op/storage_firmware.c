@@ -13,7 +13,7 @@
 
 /* ---- the method ---- */
 
-struct method {
+struct firmware_method {
     enum { METHOD_NONE, METHOD_LIVE, METHOD_SAVE } kind;
     uint32_t to;
     bool soon; /* METHOD_NONE: the obstacle is temporary */
@@ -21,15 +21,15 @@ struct method {
 };
 
 /* Returns the entry for the VM's firmware directory if it still has to move, otherwise NULL. */
-static const struct vm_copied *pending(const struct state *s, const struct vm *vm)
+static const struct vm_copied *pending_firmware_dir(const struct state *s, const struct vm *vm)
 {
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
         const struct vm_copied *f = &vm->copy->file[i];
         const struct volume *v = vm_volume(s, f->to);
         char folder[PATH_SIZE];
 
-        if ((f->is == COPIED_NOT || f->is == COPIED_LATER) && v != NULL && copy_folder(vm, v->path, folder) &&
-            strcmp(folder, f->to) == 0) {
+        if ((f->is == COPIED_NOT || f->is == COPIED_LATER) && v != NULL &&
+            copy_firmware_dir(vm, v->path, folder) && strcmp(folder, f->to) == 0) {
             return f;
         }
     }
@@ -41,11 +41,12 @@ static const char *why_pinned(const struct state *s, const struct vm *vm)
 {
     char why[TEXT_SIZE], hint[TEXT_SIZE];
 
-    return vm->set.migration == MIG_NONE     ? "the VM has migration=none"
-           : vm->fixed[0] != '\0'            ? vm->fixed
-           : vm->wanted != WANT_RUNNING      ? "the VM is about to stop"
-           : last_copy_say(s, vm, why, hint) ? "only the running VM has the data of a deleted image (D11)"
-           : vm_may_be_at_site(vm)           ? "the VM may be running at its replica site (H2)"
+    return vm->set.migration == MIG_NONE ? "the VM has migration=none"
+           : vm->fixed[0] != '\0'        ? vm->fixed
+           : vm->wanted != WANT_RUNNING  ? "the VM is about to stop"
+           : last_copy_describe(s, vm, why, hint)
+               ? "only the running VM has the data of a deleted image (D11)"
+           : vm_may_be_at_site(vm) ? "the VM may be running at its replica site (H2)"
            : vm_lost_volume(s, vm, vm->claim[0].node) != NULL ? "its node has lost access to a volume (D8)"
                                                               : NULL;
 }
@@ -58,14 +59,14 @@ static const char *why_not_live(const struct decide *d, const struct vm *vm)
     for (unsigned i = 0; i < d->s->volumes && pinned == NULL; i++) {
         const struct volume *v = d->s->volume[i];
 
-        if (volume_is_exclusive(v) && (vm_is_on(vm, v) || copy_is_on(vm->copy, v))) {
+        if (volume_is_exclusive(v) && (vm_uses_volume(vm, v) || copy_involves_volume(vm->copy, v))) {
             return "the VM uses an exclusive volume";
         }
     }
     return pinned != NULL                             ? pinned
            : vm_stuck_live(vm) != NULL                ? vm_stuck_live(vm)
            : vm->claim[0].obs != OBS_RUNNING          ? "the VM is suspended"
-           : live_leads_nowhere(d, vm->claim[0].node) ? "it is disabled on the VM's node or on all others"
+           : live_has_no_target(d, vm->claim[0].node) ? "it is disabled on the VM's node or on all others"
                                                       : NULL;
 }
 
@@ -122,7 +123,7 @@ static bool all_disks_go_to(const struct vm *vm, const struct volume *to)
         for (unsigned k = 0; k < vm->copy->files && !goes; k++) {
             const struct vm_copied *f = &vm->copy->file[k];
 
-            goes = path_is_below(f->to, to->path) && copy_names(&vm->disk[i], 1, f->from);
+            goes = path_is_below(f->to, to->path) && disks_contain_path(&vm->disk[i], 1, f->from);
         }
         if (!goes) {
             return false;
@@ -131,7 +132,8 @@ static bool all_disks_go_to(const struct vm *vm, const struct volume *to)
     return true;
 }
 
-static void choose(const struct decide *d, const struct vm *vm, const struct vm_copied *f, struct method *m)
+static void choose_firmware_method(const struct decide *d, const struct vm *vm, const struct vm_copied *f,
+                                   struct firmware_method *m)
 {
     static const char stay[] = FIRMWARE " stay on the old volume, because they are open and live migration "
                                         "is not possible: ";
@@ -171,11 +173,11 @@ static void choose(const struct decide *d, const struct vm *vm, const struct vm_
 
 void storage_firmware_explain(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
-    const struct vm_copied *f = pending(d->s, vm);
-    struct method m = {.why = ""};
+    const struct vm_copied *f = pending_firmware_dir(d->s, vm);
+    struct firmware_method m = {.why = ""};
 
     if (f != NULL) {
-        choose(d, vm, f, &m);
+        choose_firmware_method(d, vm, f, &m);
     }
     text_copy(why, TEXT_SIZE, m.why);
 }
@@ -183,7 +185,7 @@ void storage_firmware_explain(const struct decide *d, const struct vm *vm, char 
 /* ---- the steps ---- */
 
 /* Returns a copy of the operation that the migration code treats as automatic, with this route and reason. */
-static struct op step_to(const struct op *o, uint32_t from, uint32_t to, const char *why)
+static struct op make_step_op(const struct op *o, uint32_t from, uint32_t to, const char *why)
 {
     struct op step = *o;
 
@@ -197,7 +199,7 @@ static struct op step_to(const struct op *o, uint32_t from, uint32_t to, const c
 static void migrate_live(struct decide *d, const struct vm *vm, const struct op *o, uint32_t to,
                          const char *why)
 {
-    struct op step = step_to(o, vm->claim[0].node, to, why);
+    struct op step = make_step_op(o, vm->claim[0].node, to, why);
 
     step.tries = 0;
     op_row(OP_LIVE)->driver->next_of_vm(d, vm, &step);
@@ -206,7 +208,7 @@ static void migrate_live(struct decide *d, const struct vm *vm, const struct op 
 static bool can_copy(const struct decide *d, const struct vm *vm, uint32_t node)
 {
     return decide_ready(d, node) && core_ailment(d->w, node) == NULL && vm->copy->agent_on == 0 &&
-           copy_unverified_volume(d->s, vm, node) == NULL && copy_finds_devices(d->s, vm, node);
+           copy_unverified_volume(d->s, vm, node) == NULL && copy_devices_identified(d->s, vm, node);
 }
 
 /* The copy runs immediately or not at all, because the VM is paused meanwhile. The restore uses the
@@ -219,21 +221,22 @@ bool storage_firmware_restores(struct decide *d, const struct vm *vm, const stru
         return false;
     }
     if (vm->claims == 0 && vm_is_saved(vm) && (o->phase & FIRMWARE_COPIED) == 0 && !op_is_spent(o) &&
-        pending(d->s, vm) != NULL && can_copy(d, vm, o->from)) {
+        pending_firmware_dir(d->s, vm) != NULL && can_copy(d, vm, o->from)) {
         (void)decide_emit_job(d, vm, JOB_COPY, o->from,
                               "the VM is saved, so " FIRMWARE " can be copied (D4)");
         return true;
     }
-    step = step_to(o, o->from, o->from, "the VM was saved on this node to move its firmware state (D4)");
-    bring_up(d, vm, &step);
+    step = make_step_op(o, o->from, o->from, "the VM was saved on this node to move its firmware state (D4)");
+    decide_bring_up(d, vm, &step);
     return true;
 }
 
-static void begin(struct decide *d, const struct vm *vm, const struct op *o, const struct vm_copied *f)
+static void begin_firmware_move(struct decide *d, const struct vm *vm, const struct op *o,
+                                const struct vm_copied *f)
 {
     uint32_t busy = vm->copy->agent_on;
     char why[TEXT_SIZE];
-    struct method m;
+    struct firmware_method m;
 
     if (busy != 0) { /* that agent may be deleting the same directory, left by an earlier migration */
         text_format(why, sizeof why,
@@ -246,7 +249,7 @@ static void begin(struct decide *d, const struct vm *vm, const struct op *o, con
         }
         return;
     }
-    choose(d, vm, f, &m);
+    choose_firmware_method(d, vm, f, &m);
     if (m.kind == METHOD_LIVE) {
         migrate_live(d, vm, o, m.to, m.why);
     } else if (m.kind == METHOD_SAVE) {
@@ -267,7 +270,8 @@ static const char *why_failed(const struct op *o)
 
 /* Returns true if the VM is migrating back to its original node, or waiting to. Otherwise `why` says what
  * prevents the return. */
-static bool returns(struct decide *d, const struct vm *vm, const struct op *o, char why[TEXT_SIZE])
+static bool decide_return_migration(struct decide *d, const struct vm *vm, const struct op *o,
+                                    char why[TEXT_SIZE])
 {
     const struct place p = {.need_room = true};
     const char *never = o->cancel || (o->phase & FIRMWARE_RETURNED) != 0 ? why_failed(o)
@@ -289,14 +293,14 @@ static bool returns(struct decide *d, const struct vm *vm, const struct op *o, c
     return soon;
 }
 
-static bool is_away(const struct vm *vm, const struct op *o)
+static bool is_on_other_node(const struct vm *vm, const struct op *o)
 {
     return (o->phase & FIRMWARE_SENT) != 0 && vm->claims != 0 && vm->claim[0].node != o->from;
 }
 
 bool storage_firmware_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    const struct vm_copied *f = d->s->level >= STORAGE_FIRMWARE_LEVEL ? pending(d->s, vm) : NULL;
+    const struct vm_copied *f = d->s->level >= STORAGE_FIRMWARE_LEVEL ? pending_firmware_dir(d->s, vm) : NULL;
     bool begun = (o->phase & (FIRMWARE_SENT | FIRMWARE_SAVED)) != 0;
     char reason[TEXT_SIZE] = "", why[TEXT_SIZE];
 
@@ -304,8 +308,8 @@ bool storage_firmware_next(struct decide *d, const struct vm *vm, const struct o
         return false;
     }
     if (!begun && !op_is_spent(o)) {
-        begin(d, vm, o, f);
-    } else if (is_away(vm, o) && returns(d, vm, o, reason)) {
+        begin_firmware_move(d, vm, o, f);
+    } else if (is_on_other_node(vm, o) && decide_return_migration(d, vm, o, reason)) {
         return true;
     } else if (f != NULL) {
         text_format(why, sizeof why,
@@ -313,7 +317,7 @@ bool storage_firmware_next(struct decide *d, const struct vm *vm, const struct o
                     " have not (repeat the command to move them): %s",
                     why_failed(o));
         decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, why);
-    } else if (is_away(vm, o)) {
+    } else if (is_on_other_node(vm, o)) {
         text_format(
             why, sizeof why,
             "all files have been moved, but the VM did not return from node '%s' to node '%s': %.300s",
@@ -327,7 +331,7 @@ bool storage_firmware_next(struct decide *d, const struct vm *vm, const struct o
 
 /* ---- events ---- */
 
-static void note(struct op *o, const char *text)
+static void set_op_note(struct op *o, const char *text)
 {
     o->phase |= FIRMWARE_NOTED;
     text_copy(o->why, sizeof o->why, text);
@@ -335,7 +339,7 @@ static void note(struct op *o, const char *text)
 
 bool storage_firmware_job_begins(struct apply *a, struct vm *vm, struct op *o, enum job_kind kind)
 {
-    const struct vm_copied *f = pending(a->s, vm);
+    const struct vm_copied *f = pending_firmware_dir(a->s, vm);
 
     if (a->s->level < STORAGE_FIRMWARE_LEVEL) {
         return false;
@@ -348,12 +352,12 @@ bool storage_firmware_job_begins(struct apply *a, struct vm *vm, struct op *o, e
     } else if (kind == JOB_MIGRATE && (o->to == 0 || o->to == a->e->node)) {
         o->phase |= FIRMWARE_SENT;
         o->limit = 0; /* a limit that suits the disks could keep the migration from converging */
-        note(o, a->e->why);
+        set_op_note(o, a->e->why);
     } else if (kind == JOB_SAVE && f != NULL) { /* the old volume may be full */
         o->phase |= FIRMWARE_SAVED;
         text_format(vm->saved.path, sizeof vm->saved.path, "%s/.clusterd/%s.save",
                     vm_volume(a->s, f->to)->path, vm->uuid);
-        note(o, a->e->why);
+        set_op_note(o, a->e->why);
     } else if (kind == JOB_COPY && (o->phase & FIRMWARE_SAVED) != 0) {
         o->phase |= FIRMWARE_COPIED;
     }
@@ -366,7 +370,7 @@ void storage_firmware_op_ended(struct apply *a, const struct op *o)
     const struct vm *vm = state_vm(a->s, o->subject);
 
     if (a->s->level >= STORAGE_FIRMWARE_LEVEL && o->state == OPS_DONE && vm != NULL && vm->claims != 0 &&
-        (pending(a->s, vm) != NULL || is_away(vm, o))) {
-        note(state_op(a->s, o->id), a->e->why);
+        (pending_firmware_dir(a->s, vm) != NULL || is_on_other_node(vm, o))) {
+        set_op_note(state_op(a->s, o->id), a->e->why);
     }
 }

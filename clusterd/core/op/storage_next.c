@@ -10,38 +10,38 @@
 #include <string.h>
 
 /* Whether a job on node `at` copies disks on `node` or, if v is set, from or to volume v on any node. */
-static bool counts(const struct state *s, uint64_t kind, const char *name, uint32_t at, uint32_t node,
-                   const struct volume *v)
+static bool is_matching_copy_job(const struct state *s, uint64_t kind, const char *name, uint32_t at,
+                                 uint32_t node, const struct volume *v)
 {
     const struct vm *vm = kind == JOB_MIRROR || kind == JOB_COPY ? state_vm(s, name) : NULL;
 
-    return vm != NULL && (v != NULL ? copy_is_on(vm->copy, v) : at == node);
+    return vm != NULL && (v != NULL ? copy_involves_volume(vm->copy, v) : at == node);
 }
 
 /* Counts the running disk copies on the node or, if v is set, on the volume. Includes this round's
  * decisions. */
-static unsigned copies_at_work(const struct decide *d, uint32_t node, const struct volume *v)
+static unsigned count_running_copies(const struct decide *d, uint32_t node, const struct volume *v)
 {
     unsigned n = 0;
 
     for (unsigned i = 0; i < d->s->jobs; i++) {
         const struct job *j = &d->s->job[i];
 
-        n += counts(d->s, j->kind, j->subject, j->node, node, v);
+        n += is_matching_copy_job(d->s, j->kind, j->subject, j->node, node, v);
     }
     for (unsigned i = 0; d->out != NULL && i < d->out->n; i++) {
         const struct event *e = &d->out->e[i];
 
-        n += e->kind == EV_JOB && counts(d->s, e->num, e->subject, e->node, node, v);
+        n += e->kind == EV_JOB && is_matching_copy_job(d->s, e->num, e->subject, e->node, node, v);
     }
     return n;
 }
 
-static bool has_turn(struct decide *d, const struct vm *vm, uint32_t node)
+static bool has_copy_slot(struct decide *d, const struct vm *vm, uint32_t node)
 {
     uint32_t max = d->s->opt.storage_migrations;
 
-    if (copies_at_work(d, node, NULL) >= max) {
+    if (count_running_copies(d, node, NULL) >= max) {
         decide_note(d, "storage migration limit (storage_migrations=%u) reached on node '%s'", max,
                     decide_node_name(d, node));
         return false;
@@ -49,7 +49,7 @@ static bool has_turn(struct decide *d, const struct vm *vm, uint32_t node)
     for (unsigned i = 0; i < d->s->volumes; i++) {
         const struct volume *v = d->s->volume[i];
 
-        if (copy_is_on(vm->copy, v) && copies_at_work(d, node, v) >= max) {
+        if (copy_involves_volume(vm->copy, v) && count_running_copies(d, node, v) >= max) {
             decide_note(d, "storage migration limit (storage_migrations=%u) reached on volume '%s'", max,
                         v->name);
             return false;
@@ -60,7 +60,7 @@ static bool has_turn(struct decide *d, const struct vm *vm, uint32_t node)
 
 /* Whether the VM's LVM volume groups are free: no running or newly decided job of another VM changes them
  * (D6). */
-static bool has_groups(struct decide *d, const struct vm *vm)
+static bool volume_groups_are_free(struct decide *d, const struct vm *vm)
 {
     char why[TEXT_SIZE];
 
@@ -82,30 +82,30 @@ static bool has_groups(struct decide *d, const struct vm *vm)
 
 /* Ranks a node for a copy job; higher is better. A drained node comes last, because a job would keep it
  * from leaving cleanly when it reboots (N2). */
-static unsigned rank(const struct decide *d, uint32_t node, uint32_t prefer)
+static unsigned rank_copy_node(const struct decide *d, uint32_t node, uint32_t prefer)
 {
     return (d->s->node[node].mode != MODE_DRAINED ? 2 : 0) + (node == prefer ? 1 : 0);
 }
 
 /* A running VM's logical volumes are active only on its node, so the job must run there. Deleting other
  * disks need not wait until the nodes have identified the VM's new devices. */
-uint32_t copy_node(const struct decide *d, const struct vm *vm, bool deletes)
+uint32_t copy_choose_node(const struct decide *d, const struct vm *vm, bool deletes)
 {
     uint32_t prefer = vm->claims ? vm->claim[0].node : vm->owner, best = 0;
-    bool group = copy_has_group(d->s, vm->copy), there = vm->claims != 0 && group;
+    bool group = copy_uses_lvm(d->s, vm->copy), there = vm->claims != 0 && group;
     bool needs_devices = !deletes || group;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (!decide_ready(d, id) || core_ailment(d->w, id) != NULL || (there && id != prefer)) {
             continue;
         }
-        if (needs_devices && !copy_finds_devices(d->s, vm, id)) {
+        if (needs_devices && !copy_devices_identified(d->s, vm, id)) {
             continue;
         }
         if (copy_unverified_volume(d->s, vm, id) != NULL) {
             continue;
         }
-        if (best == 0 || rank(d, id, prefer) > rank(d, best, prefer)) {
+        if (best == 0 || rank_copy_node(d, id, prefer) > rank_copy_node(d, best, prefer)) {
             best = id;
         }
     }
@@ -128,7 +128,8 @@ static void await_inventory(struct decide *d, const struct op *o, uint32_t node)
 }
 
 /* Whether the node has verified the volume, or will shortly. Otherwise `why` has the reason. */
-static bool gets_volume(const struct decide *d, const struct volume *v, uint32_t node, char why[TEXT_SIZE])
+static bool volume_ready_soon(const struct decide *d, const struct volume *v, uint32_t node,
+                              char why[TEXT_SIZE])
 {
     bool soon = false;
 
@@ -138,7 +139,7 @@ static bool gets_volume(const struct decide *d, const struct volume *v, uint32_t
     if (!volume_is_exclusive(v) || (v->online & NODE_BIT(node)) != 0) {
         return volume_is_missing_briefly(v, node, why);
     }
-    exclusive_say(d, v, node, &soon, why);
+    exclusive_why_unusable(d, v, node, &soon, why);
     return soon && (v->held & v->wait) == 0 && d->s->node[node].mode == MODE_ACTIVE;
 }
 
@@ -148,7 +149,7 @@ static void await_volume(struct decide *d, const struct op *o, const struct volu
 {
     char why[TEXT_SIZE];
 
-    if (gets_volume(d, v, node, why)) {
+    if (volume_ready_soon(d, v, node, why)) {
         decide_note(d, "%s", why);
     } else {
         decide_op_end(d, o, OPS_FAILED, why);
@@ -172,11 +173,12 @@ static bool can_copy_soon(const struct decide *d, const struct vm *vm, const str
         return false;
     }
     for (unsigned i = 0; i < d->s->volumes; i++) {
-        if (copy_is_on(vm->copy, d->s->volume[i]) && !gets_volume(d, d->s->volume[i], n->id, why)) {
+        if (copy_involves_volume(vm->copy, d->s->volume[i]) &&
+            !volume_ready_soon(d, d->s->volume[i], n->id, why)) {
             return false;
         }
     }
-    return copy_finds_devices(d->s, vm, n->id) || !vm_host_lacks(d->s, vm, n->id, why);
+    return copy_devices_identified(d->s, vm, n->id) || !vm_host_lacks(d->s, vm, n->id, why);
 }
 
 /* Waits for a node that is starting up, or mounting or verifying a volume. Fails the operation if there is
@@ -225,7 +227,7 @@ static bool group_is_stuck(const struct decide *d, const struct vm *vm, char why
 
 static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o)
 {
-    uint32_t node = vm->claims ? vm->claim[0].node : copy_node(d, vm, false);
+    uint32_t node = vm->claims ? vm->claim[0].node : copy_choose_node(d, vm, false);
     const struct volume *unverified = node != 0 ? copy_unverified_volume(d->s, vm, node) : NULL;
     char why[TEXT_SIZE];
 
@@ -247,12 +249,12 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
         await_volume(d, o, unverified, node);
     } else if (vm->claims == 0 && vm->unseen != 0) {
         await_inventory(d, o, (uint32_t)__builtin_ctzll(vm->unseen) + 1);
-    } else if (!has_turn(d, vm, node)) {
+    } else if (!has_copy_slot(d, vm, node)) {
         return;
     } else if (copy_needs_disks(d->s, vm->copy) && (o->phase & STORAGE_MADE) == 0) {
         if (group_is_stuck(d, vm, why)) {
             decide_op_end(d, o, OPS_FAILED, why);
-        } else if (has_groups(d, vm)) {
+        } else if (volume_groups_are_free(d, vm)) {
             (void)decide_emit_job(d, vm, JOB_MAKE_DISKS, node,
                                   "the target disks must be created or checked before the copy (D6, D12)");
         }
@@ -265,15 +267,15 @@ static void copy_disks(struct decide *d, const struct vm *vm, const struct op *o
 
 /* Decides the steps after the copy: deletes the old files, moves the firmware state, and moves the VM
  * itself. */
-static void go_on(struct decide *d, const struct vm *vm, const struct op *o)
+static void decide_after_copy(struct decide *d, const struct vm *vm, const struct op *o)
 {
     uint32_t at = vm->claims ? vm->claim[0].node : vm->owner;
     bool waste = vm->copy != NULL && (o->phase & STORAGE_DELETED) == 0 && vm->copy->agent_on == 0 &&
-                 copy_waste(d->s, vm, NULL) > 0;
-    uint32_t node = waste ? copy_node(d, vm, true) : 0;
+                 copy_list_deletable(d->s, vm, NULL) > 0;
+    uint32_t node = waste ? copy_choose_node(d, vm, true) : 0;
     char why[TEXT_SIZE], hint[TEXT_SIZE];
 
-    if (node != 0 && has_groups(d, vm)) {
+    if (node != 0 && volume_groups_are_free(d, vm)) {
         (void)decide_emit_job(
             d, vm, JOB_DELETE, node,
             "the VM's definition now uses the new disk files, so the old ones can be deleted (D3)");
@@ -281,7 +283,7 @@ static void go_on(struct decide *d, const struct vm *vm, const struct op *o)
         return;
     } else if (o->to == 0 || o->to == at || o->cancel) {
         decide_op_end(d, o, OPS_DONE, "the VM's disks have been moved");
-    } else if (last_copy_say(d->s, vm, why, hint)) {
+    } else if (last_copy_describe(d->s, vm, why, hint)) {
         decide_op_end(d, o, OPS_FAILED, why);
     } else if (vm->claims != 0) {
         op_row(OP_LIVE)->driver->next_of_vm(d, vm, o);
@@ -316,13 +318,13 @@ void storage_next(struct decide *d, const struct vm *vm, const struct op *o)
     } else if (!moved) {
         copy_disks(d, vm, o);
     } else {
-        go_on(d, vm, o);
+        decide_after_copy(d, vm, o);
     }
 }
 
 /* ---- cleanup outside an operation ---- */
 
-bool storage_settles(struct decide *d, const struct vm *vm)
+bool storage_decide_settle(struct decide *d, const struct vm *vm)
 {
     const struct op *o = state_op(d->s, vm->op);
 
@@ -339,7 +341,7 @@ bool storage_settles(struct decide *d, const struct vm *vm)
     return true;
 }
 
-bool storage_clears_up(struct decide *d, const struct vm *vm)
+bool storage_decide_cleanup(struct decide *d, const struct vm *vm)
 {
     bool starts = vm->wanted == WANT_RUNNING && vm_comes_back(vm) && (vm->unit == 0 || vm->plan != 0);
     bool as_wanted =
@@ -352,12 +354,13 @@ bool storage_clears_up(struct decide *d, const struct vm *vm)
         decide_note(d, "node '%s' may still be modifying files from the VM's previous storage migration (D3)",
                     decide_node_name(d, vm->copy->agent_on));
     }
-    if (vm->copy == NULL || vm->abroad != ABROAD_NO || (!as_wanted && !stands) || !copy_is_due(d->s, vm)) {
+    if (vm->copy == NULL || vm->abroad != ABROAD_NO || (!as_wanted && !stands) ||
+        !copy_cleanup_is_due(d->s, vm)) {
         return false;
     }
-    later = vm->claims == 0 && copy_has_later(vm->copy);
-    node = copy_node(d, vm, !later);
-    if (node == 0 || (!later && !has_groups(d, vm))) {
+    later = vm->claims == 0 && copy_has_postponed(vm->copy);
+    node = copy_choose_node(d, vm, !later);
+    if (node == 0 || (!later && !volume_groups_are_free(d, vm))) {
         return false;
     }
     return decide_emit_job(d, vm, later ? JOB_COPY : JOB_DELETE, node,

@@ -19,14 +19,14 @@
 /* In op->phase: the current attempt has failed. It counts once, however many of its parts fail. */
 #define TRY_FAILED 1u
 
-static uint32_t place_now(const struct vm *vm)
+static uint32_t current_node(const struct vm *vm)
 {
     return vm->claims != 0 ? vm->claim[0].node : vm->owner;
 }
 
 /* ---- group membership ---- */
 
-static bool has(struct vm *const *group, unsigned n, const struct vm *vm)
+static bool group_contains(struct vm *const *group, unsigned n, const struct vm *vm)
 {
     unsigned i = 0;
 
@@ -56,7 +56,7 @@ unsigned together_vms(const struct state *s, const struct op *o, struct vm *out[
                              : place_group(first, out);
 }
 
-struct op *together_of(const struct state *s, const struct vm *vm)
+struct op *together_running_op(const struct state *s, const struct vm *vm)
 {
     struct vm *group[RULE_VMS_MAX];
 
@@ -65,7 +65,7 @@ struct op *together_of(const struct state *s, const struct vm *vm)
 
         if (o->kind == OP_TOGETHER && o->state < OPS_DONE &&
             (takes_volume(o) || place_has_rule(vm, RULE_TOGETHER)) &&
-            has(group, together_vms(s, o, group), vm)) {
+            group_contains(group, together_vms(s, o, group), vm)) {
             return o;
         }
     }
@@ -74,7 +74,7 @@ struct op *together_of(const struct state *s, const struct vm *vm)
 
 bool together_takes_volume(const struct state *s, const struct vm *vm)
 {
-    const struct op *o = together_of(s, vm);
+    const struct op *o = together_running_op(s, vm);
 
     return o != NULL && takes_volume(o);
 }
@@ -95,9 +95,9 @@ static const struct volume *volume_to_move(const struct state *s, struct vm *vm,
     unsigned n = s->level >= EXCLUSIVE_MOVE_LEVEL ? place_group(vm, group) : 0;
 
     for (unsigned i = 0; i < n; i++) {
-        uint32_t at = place_now(group[i]);
+        uint32_t at = current_node(group[i]);
 
-        if (group[i]->claims != 0 && (to != 0 ? at != to : at == place_now(vm)) &&
+        if (group[i]->claims != 0 && (to != 0 ? at != to : at == current_node(vm)) &&
             vm_exclusive(s, group[i]) != NULL) {
             return vm_exclusive(s, group[i]);
         }
@@ -105,7 +105,7 @@ static const struct volume *volume_to_move(const struct state *s, struct vm *vm,
     return NULL;
 }
 
-bool together_moves(const struct state *s, struct vm *vm, uint32_t to)
+bool together_is_needed(const struct state *s, struct vm *vm, uint32_t to)
 {
     struct vm *group[RULE_VMS_MAX];
     unsigned n = s->level >= op_row(OP_TOGETHER)->since ? place_group(vm, group) : 1;
@@ -114,9 +114,9 @@ bool together_moves(const struct state *s, struct vm *vm, uint32_t to)
         return exclusive_companions(s, vm, group) > 1;
     }
     for (unsigned i = 1; i < n; i++) {
-        uint32_t at = place_now(group[i]);
+        uint32_t at = current_node(group[i]);
 
-        if (to != 0 ? at != to : at == place_now(vm)) { /* otherwise the VM just joins the others */
+        if (to != 0 ? at != to : at == current_node(vm)) { /* otherwise the VM just joins the others */
             return true;
         }
     }
@@ -125,7 +125,7 @@ bool together_moves(const struct state *s, struct vm *vm, uint32_t to)
 
 /* Lets a command share the group's running operation if it asks for the same target, as when one command
  * names several of the VMs. Otherwise rejects it. */
-static int joins(struct apply *a, const struct vm *vm, const struct op *o)
+static int join_running_move(struct apply *a, const struct vm *vm, const struct op *o)
 {
     if (o->cancel || (a->e->to != 0 && a->e->to != o->to)) {
         (void)reject(a, RC_REFUSED,
@@ -140,12 +140,12 @@ static int joins(struct apply *a, const struct vm *vm, const struct op *o)
     return 0;
 }
 
-static int check_one(struct apply *a, struct vm *vm, uint32_t to)
+static int check_group_member(struct apply *a, struct vm *vm, uint32_t to)
 {
     enum op_kind kind;
     char why[TEXT_SIZE];
 
-    if (place_now(vm) == to) {
+    if (current_node(vm) == to) {
         return 0;
     }
     if ((vm->claims != 0 && migrate_check(a, vm, &kind) != 0) || to == 0) {
@@ -155,7 +155,7 @@ static int check_one(struct apply *a, struct vm *vm, uint32_t to)
         return check_target(a, vm, to);
     }
     /* A stopped VM's capacity is checked only when it starts. */
-    if (check_takes_vms(a, to) == 0 && place_rules_bar(a->s, vm, to, false, why)) {
+    if (check_node_accepts_vms(a, to) == 0 && place_rules_bar(a->s, vm, to, false, why)) {
         (void)reject(a, RC_REFUSED, "VM '%s' cannot be placed on node '%s': %s", vm->name,
                      a->s->node[to].name, why);
     }
@@ -164,7 +164,7 @@ static int check_one(struct apply *a, struct vm *vm, uint32_t to)
 
 /* Checks each VM as if all others were already on the target, because VMs that fit alone may not fit
  * together. *bad receives the VM that was rejected. */
-static int check_all(struct apply *a, struct vm **group, unsigned n, uint32_t to, const struct vm **bad)
+static int check_group(struct apply *a, struct vm **group, unsigned n, uint32_t to, const struct vm **bad)
 {
     const struct usage was = a->s->used;
 
@@ -177,10 +177,10 @@ static int check_all(struct apply *a, struct vm **group, unsigned n, uint32_t to
         }
     }
     for (unsigned i = 0; i < n && a->out->rc == 0; i++) {
-        *bad = vm_not_busy(a, group[i]) != 0 ? group[i] : NULL;
+        *bad = check_vm_not_busy(a, group[i]) != 0 ? group[i] : NULL;
     }
     for (unsigned i = 0; i < n && a->out->rc == 0; i++) {
-        *bad = check_one(a, group[i], to) != 0 ? group[i] : NULL;
+        *bad = check_group_member(a, group[i], to) != 0 ? group[i] : NULL;
     }
     for (unsigned i = 0; i < n; i++) {
         group[i]->plan = 0;
@@ -194,13 +194,13 @@ int together_begin(struct apply *a, struct vm *vm)
     struct vm *group[RULE_VMS_MAX];
     const struct volume *volume = volume_to_move(a->s, vm, a->e->to);
     unsigned n = volume != NULL ? exclusive_companions(a->s, vm, group) : place_group(vm, group);
-    struct op *o = together_of(a->s, vm);
+    struct op *o = together_running_op(a->s, vm);
     const struct vm *bad = NULL;
 
     if (o != NULL) {
-        return joins(a, vm, o);
+        return join_running_move(a, vm, o);
     }
-    if (check_all(a, group, n, a->e->to, &bad) != 0) {
+    if (check_group(a, group, n, a->e->to, &bad) != 0) {
         if (volume != NULL && bad != vm) {
             err_wrap(&a->out->err, "VM '%s' must move too, together with exclusive volume '%s'", bad->name,
                      volume->name);
@@ -220,13 +220,13 @@ int together_begin(struct apply *a, struct vm *vm)
     }
     op_become(a, o, OPS_RUNNING);
     o->flags |= volume != NULL ? EVF_VOLUME : 0;
-    o->from = place_now(vm);
+    o->from = current_node(vm);
     o->to = a->e->to;
     o->limit = event_get_u64(a->e, "limit", 0);
-    migrate_take_way(a, o);
+    migrate_record_method(a, o);
     for (unsigned i = 0; i < n; i++) {
         state_touch(a->s, group[i]);
-        vm_begins_anew(group[i]);
+        vm_reset_failures(group[i]);
         group[i]->home = 0;
         group[i]->changed = a->index;
     }
@@ -234,7 +234,7 @@ int together_begin(struct apply *a, struct vm *vm)
 }
 
 /* Uses up the attempts to reach the target, so that the VMs move back. */
-static void goes_back(struct op *o)
+static void start_moving_back(struct op *o)
 {
     uint32_t tries = op_row(OP_TOGETHER)->tries;
 
@@ -242,21 +242,21 @@ static void goes_back(struct op *o)
     o->phase |= TRY_FAILED;
 }
 
-void together_give_up(const struct state *s, const struct op *part)
+void together_abort(const struct state *s, const struct op *part)
 {
     struct op *o = op_is_together(s, part) ? state_op(s, part->parent) : NULL;
 
     if (o != NULL && !op_is_spent(o)) {
         text_copy(o->error, sizeof o->error, part->error);
-        goes_back(o);
+        start_moving_back(o);
     }
 }
 
 /* Cancels the parts that are in progress. VMs that have already moved migrate back. */
-static int cancel(struct apply *a, struct op *o)
+static int together_cancel(struct apply *a, struct op *o)
 {
     o->cancel = true;
-    goes_back(o);
+    start_moving_back(o);
     for (unsigned i = 0; i < a->s->ops; i++) {
         struct op *part = &a->s->op[i];
 
@@ -282,7 +282,7 @@ void together_part_begins(struct op *o, struct op *part)
 
 /* Whether a running VM of the group is neither on the target nor migrating there, because another
  * operation took it first. */
-static bool one_stays(const struct state *s, const struct op *part)
+static bool member_stays_behind(const struct state *s, const struct op *part)
 {
     struct vm *group[RULE_VMS_MAX];
     unsigned n = together_vms(s, state_op(s, part->parent), group);
@@ -290,7 +290,7 @@ static bool one_stays(const struct state *s, const struct op *part)
     for (unsigned i = 0; i < n; i++) {
         const struct op *o = state_op(s, group[i]->op);
 
-        if (group[i]->claims != 0 && place_now(group[i]) != part->to &&
+        if (group[i]->claims != 0 && current_node(group[i]) != part->to &&
             (o == NULL || o->parent != part->parent)) {
             return true;
         }
@@ -301,7 +301,7 @@ static bool one_stays(const struct state *s, const struct op *part)
 bool together_waits(const struct state *s, const struct vm *vm, const struct op *part)
 {
     return op_is_together(s, part) && vm->claims == 1 && vm->claim[0].node == part->from &&
-           ((state_op(s, part->parent)->phase & TRY_FAILED) != 0 || one_stays(s, part));
+           ((state_op(s, part->parent)->phase & TRY_FAILED) != 0 || member_stays_behind(s, part));
 }
 
 void together_part_ends(struct apply *a, const struct op *part, enum op_state st, const char *error)
@@ -315,7 +315,7 @@ void together_part_ends(struct apply *a, const struct op *part, enum op_state st
         text_format(o->error, sizeof o->error, "VM '%s': %.300s", part->subject, error != NULL ? error : "");
     }
     if (st == OPS_CANCELLED && part->cancel && !op_is_spent(o)) {
-        goes_back(o); /* an operator cancelled this part, so the whole group stays */
+        start_moving_back(o); /* an operator cancelled this part, so the whole group stays */
         for (unsigned i = 0; i < a->s->ops; i++) {
             if (a->s->op[i].parent == o->id && a->s->op[i].state == OPS_QUEUED) {
                 state_touch(a->s, state_vm(a->s, a->s->op[i].subject));
@@ -333,21 +333,21 @@ void together_part_ends(struct apply *a, const struct op *part, enum op_state st
 /* ---- deciding the next step ---- */
 
 /* Whether the VM has work in progress, or an unclear state that will be resolved first. */
-static bool is_busy(const struct decide *d, const struct vm *vm)
+static bool vm_is_busy(const struct decide *d, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
 
-    if (vm_unheard(d, vm) != 0 || half_stays(vm)) {
+    if (vm_unheard(d, vm) != 0 || vm_stays_unresolved(vm)) {
         return false;
     }
-    if (vm->claims == 0 && vm->wanted == WANT_RUNNING && !starts_nowhere(d, vm)) {
+    if (vm->claims == 0 && vm->wanted == WANT_RUNNING && !vm_cannot_start_now(d, vm)) {
         return true; /* it is restarted first */
     }
     return vm->op != 0 || vm->job != 0 || vm->claims > 1 || exclusive_must_follow(d, vm) ||
            (vm->claims == 1 && c->obs != OBS_RUNNING && c->obs != OBS_PAUSED);
 }
 
-static void count_there(struct decide *d, struct vm *vm, uint32_t node, bool there)
+static void reserve_on_node(struct decide *d, struct vm *vm, uint32_t node, bool there)
 {
     if (vm->claims != 0 && (vm->reserved_on & NODE_BIT(node)) == 0) {
         d->used.mib[node] += there ? place_need_mib(d->s, vm) : -place_need_mib(d->s, vm);
@@ -359,28 +359,28 @@ static void count_there(struct decide *d, struct vm *vm, uint32_t node, bool the
 
 /* Whether the node can take this VM. A stopped VM needs no capacity, but the node must be able to start
  * it. */
-static bool one_fits(struct decide *d, const struct vm *vm, uint32_t node, bool *soon, char why[TEXT_SIZE])
+static bool member_fits(struct decide *d, const struct vm *vm, uint32_t node, bool *soon, char why[TEXT_SIZE])
 {
     const struct place p = {.need_room = vm->claims != 0};
 
-    if (place_now(vm) == node || (vm->claims == 0 && place_reachable(d, vm) == 0)) {
+    if (current_node(vm) == node || (vm->claims == 0 && place_reachable(d, vm) == 0)) {
         return true;
     }
     return !place_rules_bar(d->s, vm, node, false, why) && place_fits(d, vm, node, &p, soon, why);
 }
 
 /* Whether the node can take all VMs of the group together. */
-static bool all_fit(struct decide *d, const struct op *o, struct vm **group, unsigned n, uint32_t node,
-                    bool *soon, char why[TEXT_SIZE])
+static bool group_fits(struct decide *d, const struct op *o, struct vm **group, unsigned n, uint32_t node,
+                       bool *soon, char why[TEXT_SIZE])
 {
     char reason[TEXT_SIZE];
     bool fit = true;
 
     for (unsigned i = 0; i < n; i++) {
-        count_there(d, group[i], node, true);
+        reserve_on_node(d, group[i], node, true);
     }
     for (unsigned i = 0; i < n && fit; i++) {
-        fit = one_fits(d, group[i], node, soon, reason);
+        fit = member_fits(d, group[i], node, soon, reason);
         if (!fit) {
             text_format(why, TEXT_SIZE,
                         "no node can run all VMs of the %s; on node '%s', VM '%s' is blocked: %.200s",
@@ -388,14 +388,14 @@ static bool all_fit(struct decide *d, const struct op *o, struct vm **group, uns
         }
     }
     for (unsigned i = 0; i < n; i++) {
-        count_there(d, group[i], node, false);
+        reserve_on_node(d, group[i], node, false);
     }
     return fit;
 }
 
 /* Returns the best node for the whole group, or 0 with the reason in `why`. */
-static uint32_t choose(struct decide *d, const struct op *o, struct vm **group, unsigned n, bool *soon,
-                       char why[TEXT_SIZE])
+static uint32_t choose_group_target(struct decide *d, const struct op *o, struct vm **group, unsigned n,
+                                    bool *soon, char why[TEXT_SIZE])
 {
     node_set fit = 0, preferred = 0;
     enum place_ground ground;
@@ -410,7 +410,7 @@ static uint32_t choose(struct decide *d, const struct op *o, struct vm **group, 
             continue;
         }
         text_copy(reason, sizeof reason, "no other node is available");
-        fit |= all_fit(d, o, group, n, id, soon, reason) && is_open ? NODE_BIT(id) : 0;
+        fit |= group_fits(d, o, group, n, id, soon, reason) && is_open ? NODE_BIT(id) : 0;
         if ((fit & NODE_BIT(id)) == 0 && is_open >= open) {
             open = is_open;
             text_format(why, TEXT_SIZE, "%s", reason);
@@ -443,12 +443,13 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct op *o
         decide_emit_assign(d, vm, to, o->id, text);
         return;
     }
-    (void)decide_emit_begin(d, vm, migrate_way(d->s, vm, o->mode, to), o->id, vm->claim[0].node, to, why);
+    (void)decide_emit_begin(d, vm, migrate_op_kind(d->s, vm, o->mode, to), o->id, vm->claim[0].node, to, why);
 }
 
 /* Finishes the operation. `apart` is a VM that is separated from its group, and `trouble` is an obstacle
  * that arose meanwhile; each may be NULL. */
-static void end(struct decide *d, const struct op *o, const struct vm *apart, const char *trouble)
+static void finish_group_move(struct decide *d, const struct op *o, const struct vm *apart,
+                              const char *trouble)
 {
     const char *error = o->cancel                                ? "cancelled by the operator"
                         : o->error[0] != '\0' || trouble == NULL ? o->error
@@ -462,7 +463,7 @@ static void end(struct decide *d, const struct op *o, const struct vm *apart, co
     }
     if (apart != NULL) {
         text_format(why, sizeof why, "%.250s; VM '%s' is now separated from its %s, on node '%s'", error,
-                    apart->name, group_name(o), decide_node_name(d, place_now(apart)));
+                    apart->name, group_name(o), decide_node_name(d, current_node(apart)));
     } else {
         text_format(why, sizeof why, "%.250s; all VMs of the %s are on node '%s'", error, group_name(o),
                     decide_node_name(d, o->from));
@@ -471,7 +472,7 @@ static void end(struct decide *d, const struct op *o, const struct vm *apart, co
 }
 
 /* Returns why the node cannot accept VMs for the time being, or NULL if it can. */
-static const char *is_closed(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
+static const char *why_node_unavailable(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
     const struct node *n = state_node(d->s, node);
     bool there = n != NULL && n->state != NODE_OFFLINE && n->state != NODE_UNCLEAN;
@@ -488,7 +489,7 @@ static const char *is_closed(const struct decide *d, uint32_t node, char why[TEX
 
 /* Returns why the VM's state cannot be determined, or NULL. The operation does not wait for such a VM
  * (L2). */
-static const char *is_stuck(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
+static const char *why_vm_stuck(const struct decide *d, const struct vm *vm, char why[TEXT_SIZE])
 {
     uint32_t mute = vm_unheard(d, vm);
     char text[TEXT_SIZE];
@@ -499,7 +500,7 @@ static const char *is_stuck(const struct decide *d, const struct vm *vm, char wh
                     decide_node_name(d, mute), decide_unheard_text(d, mute, text));
         return why;
     }
-    if (half_stays(vm)) {
+    if (vm_stays_unresolved(vm)) {
         text_format(why, TEXT_SIZE, "VM '%s': %.300s", vm->name, vm->error);
         return why;
     }
@@ -507,12 +508,12 @@ static const char *is_stuck(const struct decide *d, const struct vm *vm, char wh
 }
 
 /* Returns a VM of the group that is not on the node, or NULL. `stuck` selects VMs with or without
- * is_stuck(). */
-static const struct vm *apart_from(const struct decide *d, struct vm *const *group, unsigned n, uint32_t node,
-                                   bool stuck, char why[TEXT_SIZE])
+ * why_vm_stuck(). */
+static const struct vm *find_vm_off_node(const struct decide *d, struct vm *const *group, unsigned n,
+                                         uint32_t node, bool stuck, char why[TEXT_SIZE])
 {
     for (unsigned i = 0; i < n; i++) {
-        if (place_now(group[i]) != node && (is_stuck(d, group[i], why) != NULL) == stuck) {
+        if (current_node(group[i]) != node && (why_vm_stuck(d, group[i], why) != NULL) == stuck) {
             return group[i];
         }
     }
@@ -520,19 +521,19 @@ static const struct vm *apart_from(const struct decide *d, struct vm *const *gro
 }
 
 /* Begins a part for each VM that can move and is not on `to` yet. `back` means that `to` is the source. */
-static void go(struct decide *d, const struct op *o, struct vm *const *group, unsigned n, uint32_t to,
-               bool back)
+static void begin_parts(struct decide *d, const struct op *o, struct vm *const *group, unsigned n,
+                        uint32_t to, bool back)
 {
     char why[TEXT_SIZE];
 
     for (unsigned i = 0; i < n; i++) {
-        if (place_now(group[i]) != to && group[i]->claims != 0 && group[i]->wait &&
-            is_stuck(d, group[i], why) == NULL) {
+        if (current_node(group[i]) != to && group[i]->claims != 0 && group[i]->wait &&
+            why_vm_stuck(d, group[i], why) == NULL) {
             return; /* wait for the retry delay */
         }
     }
     for (unsigned i = 0; i < n; i++) {
-        if (place_now(group[i]) != to && is_stuck(d, group[i], why) == NULL) {
+        if (current_node(group[i]) != to && why_vm_stuck(d, group[i], why) == NULL) {
             begin_part(d, group[i], o, to, back);
         }
     }
@@ -540,7 +541,7 @@ static void go(struct decide *d, const struct op *o, struct vm *const *group, un
 
 /* Fails the operation if a VM is still on placeholders after its migration, because it can neither resume
  * nor return (D13). Returns true if any VM is on placeholders. */
-static bool ends_on_placeholders(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
+static bool fail_if_on_placeholders(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
 {
     char why[TEXT_SIZE];
 
@@ -558,7 +559,7 @@ static bool ends_on_placeholders(struct decide *d, const struct op *o, struct vm
 }
 
 /* Fails the operation, and returns true, if all VMs reached the target but one had to be rebooted (D13). */
-static bool ends_restarted(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
+static bool fail_if_restarted(struct decide *d, const struct op *o, struct vm *const *group, unsigned n)
 {
     char why[TEXT_SIZE];
 
@@ -579,7 +580,7 @@ static bool ends_restarted(struct decide *d, const struct op *o, struct vm *cons
     return false;
 }
 
-static void next(struct decide *d, const struct op *o)
+static void together_next(struct decide *d, const struct op *o)
 {
     struct vm *group[RULE_VMS_MAX];
     unsigned n = together_vms(d->s, o, group);
@@ -590,15 +591,15 @@ static void next(struct decide *d, const struct op *o)
     uint32_t to = o->to;
 
     for (unsigned i = 0; i < n; i++) {
-        if (is_busy(d, group[i])) {
+        if (vm_is_busy(d, group[i])) {
             return; /* wait for the running parts */
         }
     }
-    if (ends_on_placeholders(d, o, group, n)) {
+    if (fail_if_on_placeholders(d, o, group, n)) {
         return;
     }
     if (n > 0 && to == 0 && !back) {
-        to = choose(d, o, group, n, &soon, why);
+        to = choose_group_target(d, o, group, n, &soon, why);
         if (to == 0 && !soon) {
             decide_op_end(d, o, OPS_FAILED, why);
         }
@@ -606,23 +607,24 @@ static void next(struct decide *d, const struct op *o)
             return;
         }
     }
-    stuck = apart_from(d, group, n, to, true, why);
-    if (!back && (stuck != NULL || apart_from(d, group, n, to, false, reason) != NULL)) {
-        trouble = stuck != NULL ? why : is_closed(d, to, why);
+    stuck = find_vm_off_node(d, group, n, to, true, why);
+    if (!back && (stuck != NULL || find_vm_off_node(d, group, n, to, false, reason) != NULL)) {
+        trouble = stuck != NULL ? why : why_node_unavailable(d, to, why);
     }
     if (back || trouble != NULL) {
         back = true;
         to = o->from;
-        stuck = apart_from(d, group, n, to, true, reason);
+        stuck = find_vm_off_node(d, group, n, to, true, reason);
     }
-    if (apart_from(d, group, n, to, false, reason) != NULL &&
+    if (find_vm_off_node(d, group, n, to, false, reason) != NULL &&
         o->tries < op_row(o->kind)->tries + TRIES_BACK &&
-        (!back || (stuck == NULL && is_closed(d, to, reason) == NULL))) {
-        go(d, o, group, n, to, back);
-    } else if (back || apart_from(d, group, n, to, false, reason) != NULL ||
-               !ends_restarted(d, o, group, n)) {
-        end(d, o, stuck != NULL ? stuck : apart_from(d, group, n, to, false, reason), trouble);
+        (!back || (stuck == NULL && why_node_unavailable(d, to, reason) == NULL))) {
+        begin_parts(d, o, group, n, to, back);
+    } else if (back || find_vm_off_node(d, group, n, to, false, reason) != NULL ||
+               !fail_if_restarted(d, o, group, n)) {
+        finish_group_move(d, o, stuck != NULL ? stuck : find_vm_off_node(d, group, n, to, false, reason),
+                          trouble);
     }
 }
 
-const struct op_driver op_together = {.cancel = cancel, .next = next};
+const struct op_driver op_together = {.cancel = together_cancel, .next = together_next};

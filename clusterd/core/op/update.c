@@ -4,7 +4,7 @@
  */
 #include "core/op/op.h"
 
-static void next(struct decide *d, const struct vm *vm, const struct op *o)
+static void update_next(struct decide *d, const struct vm *vm, const struct op *o)
 {
     if (vm->next == NULL) {
         decide_op_end(d, o, OPS_DONE, "the VM matches its definition");
@@ -18,4 +18,4 @@ static void next(struct decide *d, const struct vm *vm, const struct op *o)
     }
 }
 
-const struct op_driver op_update = {.next_of_vm = next};
+const struct op_driver op_update = {.next_of_vm = update_next};

@@ -5,7 +5,7 @@
 #include "core/volume/volume_identity.h"
 #include "core/vm/processor.h"
 
-struct vm *the_vm(struct apply *a)
+struct vm *require_vm(struct apply *a)
 {
     struct vm *vm = state_vm(a->s, a->e->subject);
 
@@ -16,7 +16,7 @@ struct vm *the_vm(struct apply *a)
     return vm;
 }
 
-int vm_not_busy(struct apply *a, const struct vm *vm)
+int check_vm_not_busy(struct apply *a, const struct vm *vm)
 {
     const struct op *o = state_op(a->s, vm->op);
 
@@ -97,7 +97,7 @@ int check_has_disks(struct apply *a, const struct vm *vm, uint32_t node)
 }
 
 /* Only the node that has mounted an exclusive volume can run its VMs (D5). */
-int refuse_alone(struct apply *a, const struct vm *vm, const struct volume *v)
+int refuse_exclusive_elsewhere(struct apply *a, const struct vm *vm, const struct volume *v)
 {
     const char *on = v->online != 0 ? a->s->node[__builtin_ctzll(v->online) + 1].name : NULL;
     const struct vm *user;
@@ -121,7 +121,7 @@ int refuse_alone(struct apply *a, const struct vm *vm, const struct volume *v)
     return RC_REFUSED;
 }
 
-int check_takes_vms(struct apply *a, uint32_t id)
+int check_node_accepts_vms(struct apply *a, uint32_t id)
 {
     const struct node *n = the_node(a, id);
 
@@ -146,7 +146,7 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
     enum place_bar bar;
     char why[TEXT_SIZE];
 
-    if (check_takes_vms(a, id) != 0) {
+    if (check_node_accepts_vms(a, id) != 0) {
         return a->out->rc;
     }
     if (a->s->level < 2) {
@@ -164,11 +164,11 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
-        if (v != NULL && volume_is_exclusive(v) && exclusive_comes_along(a, vm)) {
+        if (v != NULL && volume_is_exclusive(v) && exclusive_moves_with_vm(a, vm)) {
             continue;
         }
         if (v != NULL && (v->online & NODE_BIT(id)) == 0 && volume_is_exclusive(v)) {
-            return refuse_alone(a, vm, v);
+            return refuse_exclusive_elsewhere(a, vm, v);
         }
         if (v != NULL && (v->online & NODE_BIT(id)) == 0) {
             return reject(a, RC_REFUSED, "volume '%s' is not online on node '%s'%s%.300s", v->name, n->name,
@@ -181,7 +181,7 @@ int check_target(struct apply *a, const struct vm *vm, uint32_t id)
     return check_has_disks(a, vm, id);
 }
 
-struct op *vm_begin(struct apply *a, struct vm *vm, enum op_kind kind)
+struct op *vm_begin_op(struct apply *a, struct vm *vm, enum op_kind kind)
 {
     struct op *o = op_new(a, kind, vm->name);
 
@@ -192,13 +192,13 @@ struct op *vm_begin(struct apply *a, struct vm *vm, enum op_kind kind)
     return o;
 }
 
-void vm_should_run(struct vm *vm)
+void vm_set_wanted_running(struct vm *vm)
 {
     vm->wanted = WANT_RUNNING;
     vm->stop = (struct vm_stop){.time_ms = 0};
 }
 
-void vm_begins_anew(struct vm *vm)
+void vm_reset_failures(struct vm *vm)
 {
     vm->wait = false;
     vm->tries = 0;

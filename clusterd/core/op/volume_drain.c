@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-static bool is_below(char (*disk)[PATH_SIZE], unsigned disks, const struct volume *v)
+static bool any_disk_on_volume(char (*disk)[PATH_SIZE], unsigned disks, const struct volume *v)
 {
     for (unsigned i = 0; i < disks; i++) {
         if (path_is_below(disk[i], v->path)) {
@@ -18,15 +18,15 @@ static bool is_below(char (*disk)[PATH_SIZE], unsigned disks, const struct volum
     return false;
 }
 
-bool vm_is_on(const struct vm *vm, const struct volume *v)
+bool vm_uses_volume(const struct vm *vm, const struct volume *v)
 {
-    return is_below(vm->disk, vm->disks, v) ||
-           (vm->next != NULL && is_below(vm->next->disk, vm->next->disks, v));
+    return any_disk_on_volume(vm->disk, vm->disks, v) ||
+           (vm->next != NULL && any_disk_on_volume(vm->next->disk, vm->next->disks, v));
 }
 
 /* ---- beginning and finishing the operation ---- */
 
-static int check(struct apply *a, const struct volume *v, const struct volume *to)
+static int volume_drain_check(struct apply *a, const struct volume *v, const struct volume *to)
 {
     if (v->drains_to[0] != '\0') {
         (void)reject(a, RC_REFUSED, "volume '%s' is already being drained to volume '%s'", v->name,
@@ -54,7 +54,7 @@ static int check(struct apply *a, const struct volume *v, const struct volume *t
     return 0;
 }
 
-static int begin(struct apply *a)
+static int volume_drain_begin(struct apply *a)
 {
     struct volume *v = state_volume(a->s, a->e->subject);
     const char *name = event_get(a->e, "to");
@@ -67,7 +67,7 @@ static int begin(struct apply *a)
                       : name    ? name
                                 : "");
     }
-    if (check(a, v, to) != 0) {
+    if (volume_drain_check(a, v, to) != 0) {
         return a->out->rc;
     }
     o = op_new(a, OP_VOLUME_DRAIN, v->name);
@@ -81,7 +81,7 @@ static int begin(struct apply *a)
 }
 
 /* Also cancels the drain's running storage migrations. */
-static int cancel(struct apply *a, struct op *o)
+static int volume_drain_cancel(struct apply *a, struct op *o)
 {
     for (unsigned i = 0; i < a->s->ops; i++) {
         struct op *part = &a->s->op[i];
@@ -93,7 +93,7 @@ static int cancel(struct apply *a, struct op *o)
     return 0;
 }
 
-static void ended(struct apply *a, const struct op *o)
+static void volume_drain_ended(struct apply *a, const struct op *o)
 {
     struct volume *v = state_volume(a->s, o->subject);
 
@@ -107,7 +107,7 @@ static void ended(struct apply *a, const struct op *o)
 
 /* Whether the VM's disks have moved, but its open firmware files need a separate live migration (D4). From
  * STORAGE_FIRMWARE_LEVEL on, the storage migration moves them itself. */
-static bool only_firmware(const struct state *s, const struct vm *vm, const struct volume *v)
+static bool only_firmware_remains(const struct state *s, const struct vm *vm, const struct volume *v)
 {
     bool later = false;
 
@@ -125,7 +125,7 @@ void volume_drain_part_ends(const struct state *s, struct vm *vm, const struct o
         drain != NULL && drain->kind == OP_VOLUME_DRAIN ? state_volume(s, drain->subject) : NULL;
     bool goes_on = part->kind == OP_STORAGE && st == OPS_DONE && vm->claims != 0;
 
-    if (v != NULL && vm_is_on(vm, v) && !(goes_on && only_firmware(s, vm, v))) {
+    if (v != NULL && vm_uses_volume(vm, v) && !(goes_on && only_firmware_remains(s, vm, v))) {
         vm->stays = drain->id; /* the drain tries each VM only once (L2) */
     }
 }
@@ -151,7 +151,7 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct volum
     uint32_t from = vm->claims != 0 ? vm->claim[0].node : vm->owner;
     struct event *e;
 
-    if (vm->claims != 0 && only_firmware(d->s, vm, v)) {
+    if (vm->claims != 0 && only_firmware_remains(d->s, vm, v)) {
         (void)decide_emit_begin(
             d, vm, OP_LIVE, drain->id, from, 0,
             "a live migration is needed to move the VM's open firmware files to the new volume (D4)");
@@ -172,10 +172,12 @@ static void begin_part(struct decide *d, const struct vm *vm, const struct volum
     }
 }
 
-/* Whether the stopped VM's firmware state will be copied without an operation; see copy_is_due() (D4). */
-static bool follows_by_itself(const struct vm *vm)
+/* Whether the stopped VM's firmware state will be copied without an operation; see copy_cleanup_is_due()
+ * (D4). */
+static bool firmware_copy_is_pending(const struct vm *vm)
 {
-    return vm->claims == 0 && vm->wanted == WANT_STOPPED && vm->saved.tag == 0 && copy_has_later(vm->copy);
+    return vm->claims == 0 && vm->wanted == WANT_STOPPED && vm->saved.tag == 0 &&
+           copy_has_postponed(vm->copy);
 }
 
 /* Whether the VM has an unrelated job on a node that cannot report the result (L2). */
@@ -189,7 +191,7 @@ static bool is_held_up(const struct decide *d, const struct vm *vm, const struct
 
 /* Whether an older drain has already marked the VM as staying. A VM records only one such drain, so two
  * drains would alternate forever; the newer one waits instead (L2). */
-static bool stays_for_older(const struct state *s, const struct vm *vm, const struct op *drain)
+static bool awaits_older_drain(const struct state *s, const struct vm *vm, const struct op *drain)
 {
     const struct op *other = state_op(s, vm->stays);
 
@@ -199,7 +201,7 @@ static bool stays_for_older(const struct state *s, const struct vm *vm, const st
 
 /* Whether a temporary obstacle delays the VM's migration. A lasting obstacle returns false, so that the
  * migration is tried and refused instead of awaited (L2). */
-static bool is_busy(const struct decide *d, const struct vm *vm, const struct op *drain)
+static bool is_temporarily_busy(const struct decide *d, const struct vm *vm, const struct op *drain)
 {
     const struct claim *c = &vm->claim[0];
 
@@ -211,13 +213,13 @@ static bool is_busy(const struct decide *d, const struct vm *vm, const struct op
         return false;
     }
     if (vm->copy != NULL && vm->copy->tries < DRAIN_TRIES &&
-        (vm->copy->unsettled || vm->copy->agent_on != 0 || follows_by_itself(vm))) {
+        (vm->copy->unsettled || vm->copy->agent_on != 0 || firmware_copy_is_pending(vm))) {
         return true;
     }
     if (vm->claims == 0) {
-        return vm->wanted == WANT_RUNNING && !starts_nowhere(d, vm);
+        return vm->wanted == WANT_RUNNING && !vm_cannot_start_now(d, vm);
     }
-    return (vm->claims > 1 || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) && !half_stays(vm);
+    return (vm->claims > 1 || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) && !vm_stays_unresolved(vm);
 }
 
 static unsigned parts_in_flight(const struct state *s, const struct op *o)
@@ -230,7 +232,7 @@ static unsigned parts_in_flight(const struct state *s, const struct op *o)
     return n;
 }
 
-static void next(struct decide *d, const struct op *o)
+static void volume_drain_next(struct decide *d, const struct op *o)
 {
     const struct volume *v = state_volume(d->s, o->subject);
     unsigned moving = parts_in_flight(d->s, o), busy = 0, stay = 0;
@@ -240,13 +242,13 @@ static void next(struct decide *d, const struct op *o)
     for (unsigned i = 0; v != NULL && i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        if (!vm_is_on(vm, v)) {
+        if (!vm_uses_volume(vm, v)) {
             continue;
         }
         if (vm->stays == o->id) {
             first = first != NULL ? first : vm;
             stay++;
-        } else if (is_busy(d, vm, o) || stays_for_older(d->s, vm, o)) {
+        } else if (is_temporarily_busy(d, vm, o) || awaits_older_drain(d->s, vm, o)) {
             busy++;
         } else {
             busy++;
@@ -268,5 +270,8 @@ static void next(struct decide *d, const struct op *o)
     }
 }
 
-const struct op_driver op_volume_drain = {
-    .command = EV_CMD_VOLUME_DRAIN, .begin = begin, .cancel = cancel, .ended = ended, .next = next};
+const struct op_driver op_volume_drain = {.command = EV_CMD_VOLUME_DRAIN,
+                                          .begin = volume_drain_begin,
+                                          .cancel = volume_drain_cancel,
+                                          .ended = volume_drain_ended,
+                                          .next = volume_drain_next};

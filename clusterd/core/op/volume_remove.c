@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-static int begin(struct apply *a)
+static int volume_remove_begin(struct apply *a)
 {
     struct volume *v = state_volume(a->s, a->e->subject);
     struct op *o;
@@ -13,7 +13,7 @@ static int begin(struct apply *a)
         return reject(a, RC_NOT_FOUND, "volume '%s' does not exist", a->e->subject);
     }
     for (unsigned i = 0; i < a->s->vms; i++) {
-        if (vm_is_on(a->s->vm[i], v)) {
+        if (vm_uses_volume(a->s->vm[i], v)) {
             (void)reject(a, RC_REFUSED, "volume '%s' still holds a disk of VM '%s'", v->name,
                          a->s->vm[i]->name);
             advise(a, "move all disks to another volume first: clusterctl volume drain %s --to VOLUME",
@@ -72,7 +72,7 @@ static int begin(struct apply *a)
     return 0;
 }
 
-static struct op *removal_of(const struct state *s, const struct volume *v)
+static struct op *find_removal_op(const struct state *s, const struct volume *v)
 {
     for (unsigned i = 0; i < s->ops; i++) {
         struct op *o = &s->op[i];
@@ -84,9 +84,9 @@ static struct op *removal_of(const struct state *s, const struct volume *v)
     return NULL;
 }
 
-void volume_stays_mounted(struct apply *a, const struct volume *v, uint32_t node)
+void volume_unmount_failed(struct apply *a, const struct volume *v, uint32_t node)
 {
-    struct op *o = removal_of(a->s, v);
+    struct op *o = find_removal_op(a->s, v);
     node_set bit = NODE_BIT(node);
 
     if (o != NULL) {
@@ -96,9 +96,9 @@ void volume_stays_mounted(struct apply *a, const struct volume *v, uint32_t node
     }
 }
 
-static void end(struct apply *a, const struct volume *v, enum op_state st, const char *why)
+static void finish_removal(struct apply *a, const struct volume *v, enum op_state st, const char *why)
 {
-    struct op *o = removal_of(a->s, v);
+    struct op *o = find_removal_op(a->s, v);
 
     if (o != NULL) {
         op_finish(a, o, st, why);
@@ -106,28 +106,28 @@ static void end(struct apply *a, const struct volume *v, enum op_state st, const
 }
 
 /* Abandons the removal, so that the volume is mounted again where it was unmounted. */
-static void goes_on(struct volume *v)
+static void abandon_removal(struct volume *v)
 {
     v->removing = false;
     v->wait &= ~v->online;
     v->error[0] = '\0';
 }
 
-void volume_keep(struct apply *a, struct volume *v, const char *why)
+void volume_fail_removal(struct apply *a, struct volume *v, const char *why)
 {
-    goes_on(v);
+    abandon_removal(v);
     state_touch(a->s, NULL);
-    end(a, v, OPS_FAILED, why);
+    finish_removal(a, v, OPS_FAILED, why);
 }
 
 /* Also covers a mount or job that disappeared for another reason, such as fencing. */
-void volumes_remove(struct apply *a)
+void volumes_finish_removals(struct apply *a)
 {
     for (unsigned i = 0; i < a->s->volumes;) {
         struct volume *v = a->s->volume[i];
 
         if (v->removing && (v->online | v->busy | v->held) == 0) {
-            end(a, v, OPS_DONE, NULL);
+            finish_removal(a, v, OPS_DONE, NULL);
             state_remove_volume(a->s, v);
         } else {
             i++;
@@ -135,16 +135,16 @@ void volumes_remove(struct apply *a)
     }
 }
 
-static void ended(struct apply *a, const struct op *o)
+static void volume_remove_ended(struct apply *a, const struct op *o)
 {
     struct volume *v = state_volume(a->s, o->subject);
 
     if (v != NULL) {
-        goes_on(v); /* after a success, the caller deletes the volume next */
+        abandon_removal(v); /* after a success, the caller deletes the volume next */
     }
 }
 
-static void next(struct decide *d, const struct op *o)
+static void volume_remove_next(struct decide *d, const struct op *o)
 {
     const struct volume *v = state_volume(d->s, o->subject);
     char why[TEXT_SIZE];
@@ -164,5 +164,7 @@ static void next(struct decide *d, const struct op *o)
     }
 }
 
-const struct op_driver op_volume_remove = {
-    .command = EV_CMD_VOLUME_REMOVE, .begin = begin, .ended = ended, .next = next};
+const struct op_driver op_volume_remove = {.command = EV_CMD_VOLUME_REMOVE,
+                                           .begin = volume_remove_begin,
+                                           .ended = volume_remove_ended,
+                                           .next = volume_remove_next};

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NOTHING   1u         /* checksum value: the VM has no host-local files on the node */
-#define NOT_NAMED UINT64_MAX /* checksum value: the VM ran on a file that has been deleted */
+#define NO_HOST_FILES 1u         /* checksum value: the VM has no host-local files on the node */
+#define FILE_DELETED  UINT64_MAX /* checksum value: the VM ran on a file that has been deleted */
 
 /* ---- which nodes have a VM's resources ---- */
 
@@ -23,7 +23,7 @@ bool vm_takes_of_host(const struct vm *vm)
 
 /* Returns the checksum that a node's files must have: that of the node where the VM last ran, or else the
  * one that all reporting nodes agree on. Returns 0 if they disagree. */
-static uint64_t files_meant(const struct vm *vm)
+static uint64_t required_checksum(const struct vm *vm)
 {
     uint64_t one = 0;
 
@@ -36,14 +36,14 @@ static uint64_t files_meant(const struct vm *vm)
         }
         one = vm->files[id] != 0 ? vm->files[id] : one;
     }
-    return one != 0 ? one : NOTHING;
+    return one != 0 ? one : NO_HOST_FILES;
 }
 
-static bool has_files(const struct vm *vm, uint32_t node)
+static bool has_required_files(const struct vm *vm, uint32_t node)
 {
     uint64_t here = vm->files != NULL ? vm->files[node] : 0;
 
-    return (here != 0 ? here : NOTHING) == files_meant(vm);
+    return (here != 0 ? here : NO_HOST_FILES) == required_checksum(vm);
 }
 
 node_set vm_hosts(const struct vm *vm)
@@ -51,7 +51,7 @@ node_set vm_hosts(const struct vm *vm)
     node_set set = ~vm->lacks;
 
     for (uint32_t id = 1; id <= NODES_MAX && (vm->files != NULL || vm->files_ran != 0); id++) {
-        set &= has_files(vm, id) ? ~(node_set)0 : ~NODE_BIT(id);
+        set &= has_required_files(vm, id) ? ~(node_set)0 : ~NODE_BIT(id);
     }
     return vm->disk_only_on != 0 ? set & NODE_BIT(vm->disk_only_on) : set;
 }
@@ -71,10 +71,10 @@ node_set vm_hosts_silent(const struct state *s, const struct vm *vm)
  * WORDING, because volume_drain_refused() stores them in the state (A13). */
 static bool device_differs(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
 {
-    if (vm->files == NULL || vm->files[node] == 0 || has_files(vm, node)) {
+    if (vm->files == NULL || vm->files[node] == 0 || has_required_files(vm, node)) {
         return false; /* not reported yet, or the same device */
     }
-    if (files_meant(vm) != 0) {
+    if (required_checksum(vm) != 0) {
         text_format(why, TEXT_SIZE,
                     WORDING(s, "%s on the node is not the disk that the VM uses (D1)",
                             "D1: %s is another disk there"),
@@ -120,15 +120,15 @@ bool vm_host_lacks(const struct state *s, const struct vm *vm, uint32_t node, ch
         text_format(why, TEXT_SIZE, "%s", lacks_why(vm, node));
         return true;
     }
-    if (vm_device(s, vm) != NULL && vm->files_ran != NOT_NAMED) {
+    if (vm_device(s, vm) != NULL && vm->files_ran != FILE_DELETED) {
         return device_differs(s, vm, node, why);
     }
-    if ((vm->files == NULL && vm->files_ran == 0) || has_files(vm, node)) {
+    if ((vm->files == NULL && vm->files_ran == 0) || has_required_files(vm, node)) {
         return false;
     }
-    if (vm->files_ran == NOT_NAMED) {
+    if (vm->files_ran == FILE_DELETED) {
         text_format(why, TEXT_SIZE, WORDING(s, "%s (D1)", "D1: %s"), vm->tied);
-    } else if (files_meant(vm) == 0) {
+    } else if (required_checksum(vm) == 0) {
         text_format(why, TEXT_SIZE,
                     "%s differs between the nodes, and it is unknown which copy is correct; move it to a "
                     "shared volume (D1)",
@@ -158,9 +158,9 @@ bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char w
                     lacks_why(vm, NODES_MAX - (uint32_t)__builtin_clzll(vm->lacks)));
     } else if (why != NULL) {
         text_format(why, TEXT_SIZE,
-                    vm->files_ran == NOT_NAMED ? "%s"
-                    : vm_device(s, vm) != NULL ? "%s is a different disk on the other nodes"
-                                               : "%s is not on a shared volume",
+                    vm->files_ran == FILE_DELETED ? "%s"
+                    : vm_device(s, vm) != NULL    ? "%s is a different disk on the other nodes"
+                                                  : "%s is not on a shared volume",
                     vm->tied);
     }
     return *to != all && (vm->disk_only_on == 0 || disk != NULL);
@@ -168,15 +168,15 @@ bool vm_is_tied(const struct state *s, const struct vm *vm, node_set *to, char w
 
 /* ---- reports from nodes ---- */
 
-/* Returns the event's checksum, remapped so that it never equals NOTHING or NOT_NAMED. */
-static uint64_t files_of(const struct event *e)
+/* Returns the event's checksum, remapped so that it never equals NO_HOST_FILES or FILE_DELETED. */
+static uint64_t reported_checksum(const struct event *e)
 {
     uint64_t v = event_get_u64(e, "files", 0);
 
-    return v == NOTHING || v == NOT_NAMED ? 2 : v;
+    return v == NO_HOST_FILES || v == FILE_DELETED ? 2 : v;
 }
 
-static const char *text_of(const struct event *e, const char *key)
+static const char *event_text_or_empty(const struct event *e, const char *key)
 {
     const char *text = event_get(e, key);
 
@@ -184,10 +184,10 @@ static const char *text_of(const struct event *e, const char *key)
 }
 
 /* Returns the value that vm->files_ran gets when this report is applied. */
-static uint64_t ran_after(const struct vm *vm, const struct event *e)
+static uint64_t next_files_ran(const struct vm *vm, const struct event *e)
 {
     const struct claim *c = vm_claim(vm, e->node);
-    uint64_t files = files_of(e);
+    uint64_t files = reported_checksum(e);
     /* Deleted files on volumes are left to the image record, where an operator can confirm a replacement
      * (D10). */
     bool unnamed = event_get(e, "unnamed") != NULL && (files != 0 || !vm->images.learned);
@@ -195,12 +195,12 @@ static uint64_t ran_after(const struct vm *vm, const struct event *e)
     if (c != NULL && vm->claims == 1 &&
         (c->obs == OBS_RUNNING || (c->obs == OBS_PAUSED && c->ran &&
                                    !c->half))) { /* the files that the VM runs on are authoritative */
-        return unnamed                                                 ? NOT_NAMED
-               : files != 0 || vm->files != NULL || vm->files_ran != 0 ? (files != 0 ? files : NOTHING)
+        return unnamed                                                 ? FILE_DELETED
+               : files != 0 || vm->files != NULL || vm->files_ran != 0 ? (files != 0 ? files : NO_HOST_FILES)
                                                                        : 0;
     }
-    return vm->claims == 0 && vm->files_ran != 0 && vm->files_ran != NOT_NAMED && vm->owner == e->node
-               ? (files != 0 ? files : NOTHING)
+    return vm->claims == 0 && vm->files_ran != 0 && vm->files_ran != FILE_DELETED && vm->owner == e->node
+               ? (files != 0 ? files : NO_HOST_FILES)
                : vm->files_ran;
 }
 
@@ -213,11 +213,12 @@ bool vm_host_differs(const struct state *s, const struct vm *vm, const struct ev
         strncmp(lacks_why(vm, e->node), e->text, TEXT_SIZE - 1) != 0) {
         return true;
     }
-    return files != files_of(e) || lacks != (e->num != 0) || ran_after(vm, e) != vm->files_ran ||
-           strncmp(vm_defined_blocker(vm), text_of(e, "fixed"), sizeof vm->fixed - 1) != 0;
+    return files != reported_checksum(e) || lacks != (e->num != 0) ||
+           next_files_ran(vm, e) != vm->files_ran ||
+           strncmp(vm_defined_blocker(vm), event_text_or_empty(e, "fixed"), sizeof vm->fixed - 1) != 0;
 }
 
-static int put_files(struct vm *vm, uint32_t node, uint64_t files)
+static int set_node_checksum(struct vm *vm, uint32_t node, uint64_t files)
 {
     bool any = false;
 
@@ -241,7 +242,7 @@ static int put_files(struct vm *vm, uint32_t node, uint64_t files)
 }
 
 /* Records what the node lacks, with a reason per node (level 7). Returns false if memory runs out. */
-static bool put_lack(struct vm *vm, uint32_t node, const char *text, bool feature)
+static bool record_missing_resource(struct vm *vm, uint32_t node, const char *text, bool feature)
 {
     char why[TEXT_SIZE], *copy;
 
@@ -268,7 +269,7 @@ int vm_host_added(struct apply *a, struct vm *vm)
         long node = strcmp(kv->key, "lacks") == 0 ? strtol(kv->value, &why, 10) : 0;
 
         if (node > 0 && node <= NODES_MAX && *why == ' ' && state_node(a->s, (uint32_t)node) != NULL &&
-            !put_lack(vm, (uint32_t)node, why + 1, true)) {
+            !record_missing_resource(vm, (uint32_t)node, why + 1, true)) {
             return reject(a, RC_NO_MEMORY, "out of memory");
         }
     }
@@ -284,7 +285,7 @@ void vm_host_doubt(struct vm *vm, node_set nodes)
 int apply_vm_host(struct apply *a)
 {
     const struct event *e = a->e;
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     uint64_t ran;
 
     if (vm == NULL) {
@@ -296,31 +297,32 @@ int apply_vm_host(struct apply *a)
                       "report is ignored",
                       e->node, vm->name);
     }
-    ran = ran_after(vm, e);
-    if (put_files(vm, e->node, files_of(e)) != 0) {
+    ran = next_files_ran(vm, e);
+    if (set_node_checksum(vm, e->node, reported_checksum(e)) != 0) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
-    vm->files_ran = ran == NOTHING && vm->files == NULL ? 0 : ran;
+    vm->files_ran = ran == NO_HOST_FILES && vm->files == NULL ? 0 : ran;
     vm->lacks &= ~NODE_BIT(e->node);
     vm->lacks |= e->num != 0 ? NODE_BIT(e->node) : 0;
     vm->lacks_feature &= ~NODE_BIT(e->node);
-    if (a->s->level >= 7 && e->num != 0 && !put_lack(vm, e->node, e->text, event_get(e, "feature") != NULL)) {
+    if (a->s->level >= 7 && e->num != 0 &&
+        !record_missing_resource(vm, e->node, e->text, event_get(e, "feature") != NULL)) {
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     if (e->num != 0 || vm->lacks == 0) {
         text_copy(vm->lacks_what, sizeof vm->lacks_what, e->text);
     }
     if (event_get(e, "own") != NULL || (vm->files == NULL && vm->files_ran == 0)) {
-        text_copy(vm->tied, sizeof vm->tied, text_of(e, "own"));
+        text_copy(vm->tied, sizeof vm->tied, event_text_or_empty(e, "own"));
     }
-    vm_set_defined_blocker(vm, text_of(e, "fixed"));
+    vm_set_defined_blocker(vm, event_text_or_empty(e, "fixed"));
     return 0;
 }
 
 void vm_host_starts(struct vm *vm, uint32_t node)
 {
     if (vm->files != NULL) {
-        vm->files_ran = vm->files[node] != 0 ? vm->files[node] : NOTHING;
+        vm->files_ran = vm->files[node] != 0 ? vm->files[node] : NO_HOST_FILES;
     }
 }
 
@@ -339,5 +341,5 @@ void vm_host_forget(struct vm *vm, uint32_t node)
 {
     vm->lacks &= ~NODE_BIT(node);
     vm->lacks_feature &= ~NODE_BIT(node);
-    (void)put_files(vm, node, 0);
+    (void)set_node_checksum(vm, node, 0);
 }

@@ -142,7 +142,7 @@ static node_set online_for(const struct decide *d, const struct vm *vm, const st
 {
     node_set unusable = v->online & ~volume_usable(v); /* D9 */
 
-    return (volume_is_exclusive(v) ? exclusive_offers(d, vm, v) : v->online) & ~unusable;
+    return (volume_is_exclusive(v) ? exclusive_usable_nodes(d, vm, v) : v->online) & ~unusable;
 }
 
 static bool is_online(const struct decide *d, const struct vm *vm, const struct volume *v, uint32_t node,
@@ -152,7 +152,7 @@ static bool is_online(const struct decide *d, const struct vm *vm, const struct 
         return true;
     }
     if (volume_is_exclusive(v) && (v->online & ~volume_usable(v) & NODE_BIT(node)) == 0) {
-        exclusive_say(d, v, node, soon, why);
+        exclusive_why_unusable(d, v, node, soon, why);
     } else {
         *soon |= volume_is_missing_briefly(v, node, why);
     }
@@ -246,8 +246,8 @@ bool place_fits(const struct decide *d, const struct vm *vm, uint32_t node, cons
                     "the node has not yet reported to the current coordinator which VMs it runs");
         return false;
     }
-    if (live_goes_not_to(d, vm, node)) {
-        live_off_say(n, why);
+    if (live_excludes_target(d, vm, node)) {
+        live_why_excluded(n, why);
         return false;
     }
     if ((p->tried & NODE_BIT(node)) != 0) {
@@ -281,7 +281,7 @@ static node_set with_its_disks(const struct decide *d, const struct vm *vm)
 {
     const struct state *s = d->s;
     const struct volume *saved = volume_saved_on(s, vm);
-    node_set set = vm_hosts(vm) & ~vm_hosts_silent(s, vm) & ~(d->has_keys ? vm_keyless(s, vm) : 0) &
+    node_set set = vm_hosts(vm) & ~vm_hosts_silent(s, vm) & ~(d->has_keys ? vm_nodes_lacking_key(s, vm) : 0) &
                    (saved != NULL ? online_for(d, vm, saved) : ~(node_set)0);
 
     for (unsigned i = 0; i < vm->disks; i++) {
@@ -312,14 +312,14 @@ static node_set ways_to(const struct decide *d, const struct vm *vm)
     for (node_set left = d->live_closed; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
 
-        set &= live_goes_not_to(d, vm, id) ? ~NODE_BIT(id) : ~(node_set)0;
+        set &= live_excludes_target(d, vm, id) ? ~NODE_BIT(id) : ~(node_set)0;
     }
     return set;
 }
 
 node_set place_reachable(const struct decide *d, const struct vm *vm)
 {
-    if (vm->shared != 0 && shared_is_taken(d->s, vm, NULL)) {
+    if (vm->shared != 0 && shared_disk_has_conflict(d->s, vm, NULL)) {
         return 0;
     }
     return d->open & with_its_disks(d, vm) & place_possible(vm) & ways_to(d, vm);
@@ -347,8 +347,8 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
     enum place_ground rated;
 
     *ground = GROUND_ROOM;
-    if (avoid_if_possible(nodes, vm_without_uplink(d, vm)) != nodes) {
-        nodes &= ~vm_without_uplink(d, vm);
+    if (avoid_if_possible(nodes, vm_nodes_without_uplink(d, vm)) != nodes) {
+        nodes &= ~vm_nodes_without_uplink(d, vm);
         *ground = GROUND_UPLINK;
     }
     nodes = avoid_if_possible(nodes, d->unsteady);
@@ -356,8 +356,8 @@ uint32_t place_best(const struct decide *d, node_set nodes, node_set preferred, 
         nodes &= ~NODE_BIT(vm->check_avoids);
         *ground = GROUND_CHECK;
     }
-    if (member_emptiest(vm, nodes) != nodes) {
-        nodes = member_emptiest(vm, nodes);
+    if (member_least_crowded_nodes(vm, nodes) != nodes) {
+        nodes = member_least_crowded_nodes(vm, nodes);
         *ground = GROUND_GUESTS;
     }
     if (vm->claims != 0 && !d->by_memory && (nodes & d->to_update) != 0 && (nodes & ~d->to_update) != 0) {
@@ -540,7 +540,7 @@ uint32_t place_back(const struct decide *d, const struct vm *vm, uint32_t node, 
     const struct op *drain = decide_node_op(d, node, OP_DRAIN);
 
     return n != NULL && n->mode == MODE_DRAINING && (drain == NULL || drain->phase == DRAIN_HOST_STAYS) &&
-                   !(rolling_owns(d->s, drain) && rolling_may_stop(d->s, vm)) &&
+                   !(rolling_owns_drain(d->s, drain) && rolling_may_stop(d->s, vm)) &&
                    (n->state == NODE_ONLINE || n->state == NODE_JOINING) &&
                    core_ailment(d->w, node) == NULL &&
                    (d->w->present & with_its_disks(d, vm) & ~tried & NODE_BIT(node)) != 0 &&

@@ -370,7 +370,7 @@ static const struct op *gives_way(const struct decide *d, const struct vm *vm, u
 {
     const struct op *o = vm->op != 0 && vm->job == 0 && vm->unit == 0 ? state_op(d->s, vm->op) : NULL;
     bool start = o != NULL && vm->queued != 0 && o->recovery && order_priority(vm) < priority;
-    bool move = o != NULL && op_row(o->kind)->moves && o->state == OPS_QUEUED && op_own_choice(o) &&
+    bool move = o != NULL && op_row(o->kind)->moves && o->state == OPS_QUEUED && op_is_automatic(o) &&
                 o->to != 0 && !is_down(d, vm);
 
     if ((!start && !move) || place_has_rule(vm, RULE_TOGETHER)) {
@@ -579,7 +579,7 @@ bool place_plan(struct decide *d, struct vm *const *vm, unsigned n)
     d->planned = true;
     d->round = vm;
     d->round_n = n;
-    order_lift(d->s, vm, n);
+    order_inherit_priorities(d->s, vm, n);
     for (unsigned i = 0; i < n; i++) {
         if (vm[i]->unit == 0 && !decide_stuck(d, vm[i]) && decide_needs_place(d, vm[i], &p)) {
             to_be_placed(d, vm[i]);
@@ -620,7 +620,7 @@ void place_forget(struct decide *d)
     for (unsigned i = 0; i < d->placed_n; i++) {
         d->placed[i]->plan = d->placed[i]->unit = 0;
     }
-    order_lift_end(d->s, d->round, d->round_n);
+    order_reset_priorities(d->s, d->round, d->round_n);
     free(d->placed);
     free(d->member);
     free(d->unit);

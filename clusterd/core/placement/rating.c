@@ -8,7 +8,7 @@
 
 /* Returns the expected load of all nodes. It is computed on first use, because reading every VM in every
  * round is too slow. */
-static const struct expected *expected(const struct decide *d)
+static const struct expected *expected_loads(const struct decide *d)
 {
     struct expected *e = &((struct decide *)(uintptr_t)d)->expected;
 
@@ -37,17 +37,17 @@ void rating_count(struct decide *d, const struct vm *vm, uint32_t node, int sign
 uint64_t rating_demand(const struct decide *d, uint32_t node)
 {
     const struct node_load *n = load_of_node(d->w->loads, &d->s->opt, node);
-    int64_t cpu = expected(d)->cpu[node] + (n != NULL ? (int64_t)n->other_cpu : 0);
+    int64_t cpu = expected_loads(d)->cpu[node] + (n != NULL ? (int64_t)n->other_cpu : 0);
 
     return cpu > 0 ? (uint64_t)cpu : 0;
 }
 
-static struct rating rate(const struct decide *d, const struct vm *vm, uint32_t demand, uint32_t node)
+static struct rating rate_node(const struct decide *d, const struct vm *vm, uint32_t demand, uint32_t node)
 {
     const struct node_load *n = load_of_node(d->w->loads, &d->s->opt, node);
     uint64_t cpu = rating_demand(d, node) + ((place_occupied(vm) & NODE_BIT(node)) == 0 ? demand : 0);
     uint32_t cpus = d->s->node[node].cpus != 0 ? d->s->node[node].cpus : 1;
-    int32_t queued = expected(d)->starts[node];
+    int32_t queued = expected_loads(d)->starts[node];
     struct rating r = {.free_mib = place_free_mib(d, node),
                        .cpu_percent = (uint32_t)(cpu * 100 / ONE_CPU / cpus),
                        .starts = d->starts[node] + (queued > 0 ? (uint32_t)queued : 0),
@@ -62,7 +62,7 @@ static struct rating rate(const struct decide *d, const struct vm *vm, uint32_t 
 
 struct rating rating_of(const struct decide *d, const struct vm *vm, uint32_t node)
 {
-    return rate(d, vm, load_demand(d->w->loads, vm), node);
+    return rate_node(d, vm, load_demand(d->w->loads, vm), node);
 }
 
 /* Whether a is better than b. *ground receives the deciding criterion. */
@@ -100,9 +100,9 @@ uint32_t rating_best(const struct decide *d, node_set nodes, const struct vm *vm
     }
     demand = load_demand(d->w->loads, vm);
     best = emptiest;
-    of_best = of_emptiest = rate(d, vm, demand, emptiest);
+    of_best = of_emptiest = rate_node(d, vm, demand, emptiest);
     for (node_set left = nodes; left != 0; left &= left - 1) {
-        struct rating r = rate(d, vm, demand, node_set_first(left));
+        struct rating r = rate_node(d, vm, demand, node_set_first(left));
 
         if (is_better(&r, &of_best, ground)) {
             best = node_set_first(left);

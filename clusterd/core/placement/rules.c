@@ -73,7 +73,7 @@ static bool may_be_placed_anew(const struct state *s, const struct vm *vm, const
     bool begins = o->state == OPS_QUEUED || (vm->job == 0 && o->tries == 0 && vm->saved.tag == 0 &&
                                              vm->claims == 1 && vm->claim[0].node == o->from);
 
-    return op_row(o->kind)->moves && begins && (o->to == 0 || !op_to_there_only(s, o));
+    return op_row(o->kind)->moves && begins && (o->to == 0 || !op_has_fixed_target(s, o));
 }
 
 node_set place_bound_for(const struct state *s, const struct vm *vm)
@@ -167,7 +167,7 @@ bool place_rules_bar(const struct state *s, const struct vm *vm, uint32_t node, 
     const struct rule *r = NULL;
     const struct vm *other;
 
-    if (vm->shared != 0 && shared_is_taken(s, vm, why)) {
+    if (vm->shared != 0 && shared_disk_has_conflict(s, vm, why)) {
         return true;
     }
     if (vm->rules == 0) {

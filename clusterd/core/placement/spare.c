@@ -17,13 +17,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOKS_MAX 200000 /* work limit per set size, in VMs examined: about a millisecond */
+#define WORK_MAX  200000 /* work limit per set size, in VMs examined: about a millisecond */
 #define SET_COST  64     /* cost of one set, in the same unit */
 #define DOWN_COST 16     /* cost of a VM that is already down, which every set must place */
 
 /* A VM that would have to restart elsewhere. Its frequently read values are cached here, because thousands
  * of struct vm are scattered in memory. */
-struct item {
+struct failover_item {
     struct vm *vm;
     uint64_t mib, huge_mib;
     uint32_t cpus, priority;
@@ -40,9 +40,9 @@ struct bound {
     uint64_t takes[NODES_MAX + 1], needs[NODES_MAX + 1], vcpu_mib;
 };
 
-struct round {
+struct spare_search {
     struct decide d;
-    struct item *item;             /* owned; in placement order */
+    struct failover_item *item;    /* owned; in placement order */
     unsigned items, down;          /* down: how many of the items are already down */
     unsigned first[NODES_MAX + 1]; /* the first item of each node's list */
     node_set alive, lost;          /* nodes that could fail; nodes that already have */
@@ -53,7 +53,7 @@ struct round {
 
 static int item_cmp(const void *a, const void *b)
 {
-    const struct item *x = a, *y = b;
+    const struct failover_item *x = a, *y = b;
 
     return x->priority != y->priority ? (x->priority > y->priority ? -1 : 1)
            : x->mib != y->mib         ? (x->mib > y->mib ? -1 : 1)
@@ -61,7 +61,7 @@ static int item_cmp(const void *a, const void *b)
 }
 
 /* Returns the node's free memory after adding the VM, or -1 if the VM does not fit. */
-static int64_t room_left(const struct decide *d, const struct item *it, uint32_t node)
+static int64_t free_mib_after(const struct decide *d, const struct failover_item *it, uint32_t node)
 {
     uint64_t idle = node_idle_huge_mib(&d->s->node[node], d->used.huge_mib[node] + it->huge_mib);
     uint64_t mib = d->used.mib[node] + it->mib + idle;
@@ -72,7 +72,7 @@ static int64_t room_left(const struct decide *d, const struct item *it, uint32_t
 }
 
 /* Places the VM on the best node that is not in `lost`, and returns that node, or 0. */
-static uint32_t put(struct decide *d, const struct item *it, node_set lost)
+static uint32_t place_item(struct decide *d, const struct failover_item *it, node_set lost)
 {
     enum place_ground ground;
     int64_t most = -1;
@@ -83,7 +83,7 @@ static uint32_t put(struct decide *d, const struct item *it, node_set lost)
 
     for (node_set left = it->nodes & ~lost & ~apart; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
-        int64_t mib = room_left(d, it, id);
+        int64_t mib = free_mib_after(d, it, id);
 
         fit |= mib >= 0 ? NODE_BIT(id) : 0;
         node = mib > most ? id : node;
@@ -105,10 +105,10 @@ static uint32_t put(struct decide *d, const struct item *it, node_set lost)
 }
 
 /* Merges n lists of items: returns the next one in the order of placement, or NULL. */
-static const struct item *next_item(const struct round *r, unsigned *list, unsigned n)
+static const struct failover_item *next_item(const struct spare_search *r, unsigned *list, unsigned n)
 {
     unsigned *least = list;
-    const struct item *it;
+    const struct failover_item *it;
 
     for (unsigned i = 1; i < n; i++) {
         least = list[i] < *least ? &list[i] : least;
@@ -119,12 +119,12 @@ static const struct item *next_item(const struct round *r, unsigned *list, unsig
 }
 
 /* Simulates the loss of these nodes, and returns how many VMs do not fit. Keeps the worst case in r->out. */
-static unsigned play(struct round *r, node_set lost)
+static unsigned simulate_loss(struct spare_search *r, node_set lost)
 {
     const struct usage before = r->d.used;
     struct spare now = {.lost = lost};
     unsigned list[NODES_MAX + 1] = {r->first[0]}, again[NODES_MAX + 1], lists = 1;
-    const struct item *it;
+    const struct failover_item *it;
 
     lost |= r->lost;
     for (node_set left = lost; left != 0; left &= left - 1) {
@@ -132,7 +132,7 @@ static unsigned play(struct round *r, node_set lost)
     }
     memcpy(again, list, sizeof again);
     while ((it = next_item(r, list, lists)) != NULL) {
-        if (put(&r->d, it, lost) == 0 && it->on != 0) {
+        if (place_item(&r->d, it, lost) == 0 && it->on != 0) {
             if (now.without < SPARE_NAMED) {
                 now.vm[now.without] = it->vm;
             }
@@ -153,30 +153,30 @@ static unsigned play(struct round *r, node_set lost)
 }
 
 /* Simulates the loss of `lost` plus every subset of n nodes from `of`. */
-static void play_all(struct round *r, node_set of, unsigned n, node_set lost)
+static void simulate_all_losses(struct spare_search *r, node_set of, unsigned n, node_set lost)
 {
     if (n == 0) {
-        (void)play(r, lost);
+        (void)simulate_loss(r, lost);
         return;
     }
     for (; (unsigned)__builtin_popcountll(of) >= n; of &= of - 1) {
-        play_all(r, of & (of - 1), n - 1, lost | (of & -of));
+        simulate_all_losses(r, of & (of - 1), n - 1, lost | (of & -of));
     }
 }
 
-static bool too_many(const struct round *r, unsigned n)
+static bool too_many_sets(const struct spare_search *r, unsigned n)
 {
     unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
     uint64_t sets = 1;
 
-    for (unsigned i = 0; i < n && sets <= LOOKS_MAX; i++) {
+    for (unsigned i = 0; i < n && sets <= WORK_MAX; i++) {
         sets = sets * (nodes - i) / (i + 1);
     }
-    return n == 1 ? sets * DOWN_COST * r->down > LOOKS_MAX
-                  : sets * (SET_COST + r->items + DOWN_COST * r->down) > LOOKS_MAX;
+    return n == 1 ? sets * DOWN_COST * r->down > WORK_MAX
+                  : sets * (SET_COST + r->items + DOWN_COST * r->down) > WORK_MAX;
 }
 
-static void bound_make(struct round *r)
+static void bound_make(struct spare_search *r)
 {
     const struct decide *d = &r->d;
     struct bound *b = &r->bound;
@@ -207,7 +207,7 @@ static void bound_make(struct round *r)
 
 /* Whether the bound guarantees capacity after the loss of any n nodes. *worst receives the n most costly
  * nodes. */
-static bool bound_holds(struct round *r, unsigned n, node_set *worst)
+static bool bound_holds(struct spare_search *r, unsigned n, node_set *worst)
 {
     const struct bound *b = &r->bound;
     uint64_t takes = 0, needs;
@@ -235,45 +235,45 @@ static bool bound_holds(struct round *r, unsigned n, node_set *worst)
     return needs <= takes;
 }
 
-static bool bears(struct round *r, unsigned n)
+static bool tolerates_losses(struct spare_search *r, unsigned n)
 {
     node_set worst;
 
-    if (!too_many(r, n)) {
-        play_all(r, r->alive, n, 0);
+    if (!too_many_sets(r, n)) {
+        simulate_all_losses(r, r->alive, n, 0);
         return r->out->without == 0;
     }
     if (bound_holds(r, n, &worst)) {
         return true;
     }
-    (void)play(r, worst); /* to name the VMs that would not fit */
+    (void)simulate_loss(r, worst); /* to name the VMs that would not fit */
     return false;
 }
 
 /* Returns the node where the VM runs or is queued to start, or 0. */
-static uint32_t place_to_lose(const struct state *s, const struct vm *vm)
+static uint32_t vm_current_node(const struct state *s, const struct vm *vm)
 {
     uint32_t where = vm_where(s, vm);
 
     return where != 0 ? where : vm->claims > 0 ? vm->claim[0].node : vm->queued;
 }
 
-static struct item item_of(const struct round *r, struct vm *vm, uint32_t on)
+static struct failover_item item_of(const struct spare_search *r, struct vm *vm, uint32_t on)
 {
-    return (struct item){.vm = vm,
-                         .mib = place_need_mib(r->d.s, vm),
-                         .huge_mib = vm->reserved_huge_mib,
-                         .cpus = vm->cpus,
-                         .priority = vm->set.priority,
-                         .at = r->items,
-                         .ruled = vm->rules > 0,
-                         .nodes = place_reachable(&r->d, vm),
-                         .on = on};
+    return (struct failover_item){.vm = vm,
+                                  .mib = place_need_mib(r->d.s, vm),
+                                  .huge_mib = vm->reserved_huge_mib,
+                                  .cpus = vm->cpus,
+                                  .priority = vm->set.priority,
+                                  .at = r->items,
+                                  .ruled = vm->rules > 0,
+                                  .nodes = place_reachable(&r->d, vm),
+                                  .on = on};
 }
 
-static void item_add(struct round *r, struct vm *vm, uint32_t on)
+static void item_add(struct spare_search *r, struct vm *vm, uint32_t on)
 {
-    const struct item it = item_of(r, vm, on);
+    const struct failover_item it = item_of(r, vm, on);
 
     if (on != 0 || it.nodes != 0) {
         r->item[r->items++] = it;
@@ -283,9 +283,9 @@ static void item_add(struct round *r, struct vm *vm, uint32_t on)
 
 /* Places the VM that the caller wants to start or migrate, before any failure is simulated. Returns false
  * if it does not fit. */
-static bool start(struct round *r, struct vm *more, uint32_t to)
+static bool place_extra_vm(struct spare_search *r, struct vm *more, uint32_t to)
 {
-    struct item it = item_of(r, more, 0);
+    struct failover_item it = item_of(r, more, 0);
     uint32_t node;
 
     for (node_set left = vm_claim_set(more) & more->reserved_on; left != 0;
@@ -295,7 +295,7 @@ static bool start(struct round *r, struct vm *more, uint32_t to)
         r->d.used.cpus[node_set_first(left)] -= more->reserved_cpus;
     }
     it.nodes &= to != 0 ? NODE_BIT(to) : ~(node_set)0;
-    node = put(&r->d, &it, 0);
+    node = place_item(&r->d, &it, 0);
     more->plan = 0;
     if (more->set.priority != PRIO_NONE) {
         item_add(r, more, node);
@@ -303,7 +303,7 @@ static bool start(struct round *r, struct vm *more, uint32_t to)
     return node != 0;
 }
 
-static void find(struct round *r, unsigned enough)
+static void find_tolerated_losses(struct spare_search *r, unsigned enough)
 {
     unsigned nodes = (unsigned)__builtin_popcountll(r->alive);
 
@@ -316,7 +316,7 @@ static void find(struct round *r, unsigned enough)
         r->first[r->item[i].on] = i;
     }
     while (r->items > 0 && r->out->nodes + 1 < nodes && (enough == 0 || r->out->nodes < enough) &&
-           bears(r, r->out->nodes + 1)) {
+           tolerates_losses(r, r->out->nodes + 1)) {
         r->out->nodes++;
     }
     r->out->vms = r->items;
@@ -332,7 +332,7 @@ int core_spare_if(const struct state *s, const struct world *w, const struct spa
                   struct spare *out)
 {
     const struct vm *more = what->vm;
-    struct round r = {.out = out};
+    struct spare_search r = {.out = out};
     bool room = true;
 
     memset(out, 0, sizeof *out);
@@ -355,14 +355,14 @@ int core_spare_if(const struct state *s, const struct world *w, const struct spa
     }
     for (unsigned i = 0; i < s->vms; i++) {
         if (s->vm[i] != more && vm_comes_back(s->vm[i])) {
-            item_add(&r, s->vm[i], place_to_lose(s, s->vm[i]));
+            item_add(&r, s->vm[i], vm_current_node(s, s->vm[i]));
         }
     }
     if (more != NULL) {
-        room = start(&r, (struct vm *)(uintptr_t)more, what->to);
+        room = place_extra_vm(&r, (struct vm *)(uintptr_t)more, what->to);
     }
     if (room) {
-        find(&r, what->enough);
+        find_tolerated_losses(&r, what->enough);
     }
     decide_fini(&r.d);
     free(r.item);

@@ -4,9 +4,9 @@
 
 #include <string.h>
 
-#define MINUTE_MS   60000
-#define PATIENCE_MS (5 * MINUTE_MS)  /* how long to wait for a failing check to pass */
-#define BLOCKED_MS  (60 * MINUTE_MS) /* how long to wait for an operator to move or stop a VM */
+#define MINUTE_MS     60000
+#define CHECK_WAIT_MS (5 * MINUTE_MS)  /* how long to wait for a failing check to pass */
+#define BLOCKED_MS    (60 * MINUTE_MS) /* how long to wait for an operator to move or stop a VM */
 
 const struct rolling_row rolling_table[ROLLING_STEPS] = {
     [ROLLING_CHECK] = {"check", "checking the cluster", JOB_NONE, 0},
@@ -41,7 +41,7 @@ node_set rolling_pending(const struct state *s)
     return rolling_running(s) != NULL ? s->rolling.hosts & ~s->rolling.done : 0;
 }
 
-bool rolling_owns(const struct state *s, const struct op *drain)
+bool rolling_owns_drain(const struct state *s, const struct op *drain)
 {
     return drain != NULL && drain->parent != 0 && drain->parent == s->rolling.op;
 }
@@ -63,7 +63,7 @@ bool rolling_holds_level(const struct state *s)
 }
 
 /* Returns the host that is being updated, or NULL between two hosts or without a running update. */
-static struct node *host_of(const struct state *s)
+static struct node *current_host(const struct state *s)
 {
     return rolling_running(s) != NULL ? state_node(s, s->rolling.node) : NULL;
 }
@@ -76,7 +76,7 @@ static void restart_timer(const struct apply *a)
     a->s->rolling.expired = false;
 }
 
-static void enter(const struct apply *a, enum rolling_step step)
+static void enter_step(const struct apply *a, enum rolling_step step)
 {
     struct rolling *u = &a->s->rolling;
 
@@ -88,10 +88,10 @@ static void enter(const struct apply *a, enum rolling_step step)
     restart_timer(a);
 }
 
-static void due(struct apply *a, struct op *o, const char *missed)
+static void rolling_due(struct apply *a, struct op *o, const char *missed)
 {
     (void)o;
-    enter(a, ROLLING_CHECK);
+    enter_step(a, ROLLING_CHECK);
     a->s->rolling.began_ms = a->e->time_ms;
     /* A late start is fine within a maintenance window. */
     if (missed != NULL && a->s->rolling.until_ms == 0) {
@@ -125,7 +125,7 @@ static void read_settings(const struct event *e, struct rolling *u)
     u->planned_still_ms = event_ms(e, "planned_still_ms", 0);
 }
 
-static int begin(struct apply *a)
+static int rolling_begin(struct apply *a)
 {
     const struct event *e = a->e;
     const char *names = event_get(e, "nodes");
@@ -160,13 +160,13 @@ static int begin(struct apply *a)
     }
     if (!schedule_op(a, o)) {
         op_become(a, o, OPS_RUNNING);
-        due(a, o, NULL);
+        rolling_due(a, o, NULL);
     }
     return 0;
 }
 
 /* Only lifts a pause. A job is never interrupted, so decide.c finishes the cancellation. */
-static int cancel(struct apply *a, struct op *o)
+static int rolling_cancel(struct apply *a, struct op *o)
 {
     (void)o;
     a->s->rolling.paused = false;
@@ -181,7 +181,7 @@ static void return_to_service(const struct apply *a, struct node *n)
     n->update.changed = false;
 }
 
-static void ended(struct apply *a, const struct op *o)
+static void rolling_ended(struct apply *a, const struct op *o)
 {
     struct rolling *u = &a->s->rolling;
     struct node *n = state_node(a->s, u->node);
@@ -189,7 +189,7 @@ static void ended(struct apply *a, const struct op *o)
     bool drain_failed = o->state == OPS_FAILED && u->abort[0] == '\0' &&
                         (u->step == ROLLING_DRAIN || u->step == ROLLING_BLOCKED);
 
-    if (rolling_owns(a->s, drain)) {
+    if (rolling_owns_drain(a->s, drain)) {
         op_finish(a, drain, OPS_CANCELLED, "the update has ended");
     }
     /* A host that was changed stays in maintenance (N8). An unchanged one returns to service, because it
@@ -202,10 +202,10 @@ static void ended(struct apply *a, const struct op *o)
 }
 
 const struct op_driver op_rolling = {.command = EV_CMD_ROLLING_UPDATE,
-                                     .begin = begin,
-                                     .due = due,
-                                     .cancel = cancel,
-                                     .ended = ended,
+                                     .begin = rolling_begin,
+                                     .due = rolling_due,
+                                     .cancel = rolling_cancel,
+                                     .ended = rolling_ended,
                                      .next = rolling_next};
 
 int cmd_op_pause(struct apply *a)
@@ -233,9 +233,9 @@ void rolling_abort(struct state *s, const struct node *n, const char *what)
     }
 }
 
-int rolling_check_free(struct apply *a, const struct node *n)
+int rolling_check_not_updating(struct apply *a, const struct node *n)
 {
-    if (host_of(a->s) != n || a->s->rolling.step == ROLLING_PREPARE) {
+    if (current_host(a->s) != n || a->s->rolling.step == ROLLING_PREPARE) {
         return 0;
     }
     (void)reject(a, RC_REFUSED, "node '%s' is being updated (N8)", n->name);
@@ -308,7 +308,7 @@ int apply_rolling_step(struct apply *a)
     u->peer = e->num == ROLLING_CANARY_IN ? e->to : u->peer;
     u->node = e->num == ROLLING_CHECK ? 0 : n->id;
     state_op(a->s, u->op)->node = u->node; /* not `o`: adding the drain may have reallocated it */
-    enter(a, (enum rolling_step)e->num);
+    enter_step(a, (enum rolling_step)e->num);
     return 0;
 }
 
@@ -319,11 +319,11 @@ void rolling_op_ended(struct apply *a, const struct op *o)
     if (o->parent == 0 || rolling_running(a->s) == NULL) {
         return;
     }
-    if (rolling_owns(a->s, o)) {
+    if (rolling_owns_drain(a->s, o)) {
         u->outcome = o->state == OPS_DONE ? STEP_DONE : STEP_FAILED;
         text_copy(u->error, sizeof u->error, o->error);
         restart_timer(a);
-    } else if (rolling_owns(a->s, state_op(a->s, o->parent)) && op_row(o->kind)->moves &&
+    } else if (rolling_owns_drain(a->s, state_op(a->s, o->parent)) && op_row(o->kind)->moves &&
                o->state == OPS_DONE) {
         u->moves++;
         if (o->stood_ms > u->still_ms) {
@@ -360,7 +360,7 @@ static bool job_matches_step(const struct apply *a, const struct node *n, enum j
 int rolling_apply_job(struct apply *a, enum job_kind kind)
 {
     struct rolling *u = &a->s->rolling;
-    struct node *n = host_of(a->s);
+    struct node *n = current_host(a->s);
     bool changes = kind == JOB_HOST_INSTALL || kind == JOB_HOST_REBOOT;
     char why[TEXT_SIZE];
 
@@ -398,7 +398,7 @@ void rolling_job_ended(struct apply *a, const struct job *j, const char *failure
 /* ---- timeouts (L2) ---- */
 
 /* Whether the step needs its own timer. Jobs, drains and wake-ups have their own deadlines. */
-static bool is_waiting(const struct state *s)
+static bool step_needs_timer(const struct state *s)
 {
     const struct rolling *u = &s->rolling;
 
@@ -416,13 +416,13 @@ static bool is_waiting(const struct state *s)
 void rolling_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx)
 {
     const struct rolling *u = &s->rolling;
-    uint32_t patience_ms = u->boot_ms < PATIENCE_MS ? u->boot_ms : PATIENCE_MS;
+    uint32_t patience_ms = u->boot_ms < CHECK_WAIT_MS ? u->boot_ms : CHECK_WAIT_MS;
     uint32_t ms = u->step == ROLLING_SETTLE                                 ? u->settle_ms
                   : u->step == ROLLING_BLOCKED                              ? BLOCKED_MS
                   : u->step == ROLLING_INSTALL || u->step == ROLLING_REBOOT ? u->boot_ms
                                                                             : patience_ms;
 
-    if (is_waiting(s)) {
+    if (step_needs_timer(s)) {
         cb(ctx, &(struct deadline){DL_ROLLING, u->op, u->timer, ms});
     }
 }
@@ -431,7 +431,7 @@ int deadline_rolling(struct apply *a)
 {
     struct rolling *u = &a->s->rolling;
 
-    if (!is_waiting(a->s) || a->e->id != u->op || a->e->index != u->timer) {
+    if (!step_needs_timer(a->s) || a->e->id != u->op || a->e->index != u->timer) {
         return reject(a, RC_REFUSED, "the timer is obsolete, because its operation no longer waits for it");
     }
     u->expired = true;

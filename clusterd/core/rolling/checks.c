@@ -41,7 +41,7 @@ static bool lacks_volume(const struct state *s, const struct node *n, char why[T
     return false;
 }
 
-static bool is_absent(const struct decide *d, const struct node *n, char why[TEXT_SIZE])
+static bool node_is_not_ready(const struct decide *d, const struct node *n, char why[TEXT_SIZE])
 {
     const char *ailment = core_ailment(d->w, n->id);
 
@@ -56,13 +56,13 @@ static bool is_absent(const struct decide *d, const struct node *n, char why[TEX
 
 bool rolling_host_is_unfit(const struct decide *d, const struct node *n, char why[TEXT_SIZE])
 {
-    return is_absent(d, n, why) || lacks_volume(d->s, n, why);
+    return node_is_not_ready(d, n, why) || lacks_volume(d->s, n, why);
 }
 
-bool rolling_lacks_a_node(const struct decide *d, char why[TEXT_SIZE])
+bool rolling_node_not_ready(const struct decide *d, char why[TEXT_SIZE])
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        if (d->s->node[id].id != 0 && is_absent(d, &d->s->node[id], why)) {
+        if (d->s->node[id].id != 0 && node_is_not_ready(d, &d->s->node[id], why)) {
             return true;
         }
     }
@@ -114,7 +114,7 @@ bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[T
             continue;
         }
         for_votes = n->mode != MODE_ACTIVE && !n->update.held;
-        if (for_votes ? is_absent(d, n, why) : rolling_host_is_unfit(d, n, why)) {
+        if (for_votes ? node_is_not_ready(d, n, why) : rolling_host_is_unfit(d, n, why)) {
             return true;
         }
     }
@@ -123,7 +123,7 @@ bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[T
 
 /* ---- host order and duration ---- */
 
-static unsigned vms_on(const struct state *s, uint32_t node)
+static unsigned count_vms_on(const struct state *s, uint32_t node)
 {
     unsigned n;
 
@@ -134,9 +134,11 @@ static unsigned vms_on(const struct state *s, uint32_t node)
 /* Ranks the hosts; the lowest is updated first. A host that an earlier update left in maintenance comes
  * first, so that only one is out of service. The coordinator comes last, so that it changes only once. The
  * others go by their number of VMs, because the first host's VMs move twice. */
-static uint64_t rank(const struct state *s, uint32_t id)
+static uint64_t update_rank(const struct state *s, uint32_t id)
 {
-    return s->node[id].update.held ? 0 : id == s->coordinator ? UINT64_MAX : 1 + (uint64_t)vms_on(s, id);
+    return s->node[id].update.held ? 0
+           : id == s->coordinator  ? UINT64_MAX
+                                   : 1 + (uint64_t)count_vms_on(s, id);
 }
 
 uint32_t rolling_next_host(const struct state *s, node_set pending)
@@ -144,7 +146,7 @@ uint32_t rolling_next_host(const struct state *s, node_set pending)
     uint32_t best = node_set_first(pending);
 
     for (node_set left = pending; left != 0; left &= left - 1) {
-        best = rank(s, node_set_first(left)) < rank(s, best) ? node_set_first(left) : best;
+        best = update_rank(s, node_set_first(left)) < update_rank(s, best) ? node_set_first(left) : best;
     }
     return best;
 }
@@ -168,7 +170,7 @@ uint32_t rolling_host_ms(const struct state *s, uint32_t node, bool *guess)
 
 /* ---- predicting a drain ---- */
 
-static bool lacks_room(const struct decide *d, const struct vm *vm)
+static bool lacks_capacity(const struct decide *d, const struct vm *vm)
 {
     for (node_set left = place_reachable(d, vm); left != 0; left &= left - 1) {
         if (place_barred(d->s, &d->used, vm, node_set_first(left), NULL) == BAR_ROOM) {
@@ -178,18 +180,18 @@ static bool lacks_room(const struct decide *d, const struct vm *vm)
     return false;
 }
 
-static void foresee(struct decide *d, struct vm *vm, struct rolling_move *m)
+static void predict_move(struct decide *d, struct vm *vm, struct rolling_move *m)
 {
     *m = (struct rolling_move){.vm = vm, .end_ms = vm->leaves.end_ms, .still_ms = vm->leaves.still_ms};
-    m->kind = drain_next(d, vm, d->assumed, &m->to, &m->soon, m->why);
-    m->no_room = m->to == 0 && op_row(drain_kind(d, vm, d->assumed))->moves && lacks_room(d, vm);
+    m->kind = drain_plan_vm(d, vm, d->assumed, &m->to, &m->soon, m->why);
+    m->no_room = m->to == 0 && op_row(drain_kind(d, vm, d->assumed))->moves && lacks_capacity(d, vm);
     if (m->kind == OP_STOP && m->to != 0) {
         place_take(d, vm, m->to);
     }
 }
 
-int rolling_foresee(const struct state *s, const struct world *w, uint32_t node,
-                    void (*cb)(void *ctx, const struct rolling_move *m), void *ctx)
+int rolling_predict_drain(const struct state *s, const struct world *w, uint32_t node,
+                          void (*cb)(void *ctx, const struct rolling_move *m), void *ctx)
 {
     struct op drain = {.kind = OP_DRAIN, .id = UINT64_MAX, .node = node, .parent = s->rolling.op};
     unsigned n;
@@ -202,11 +204,11 @@ int rolling_foresee(const struct state *s, const struct world *w, uint32_t node,
     d.all = true;
     d.assumed = &drain;
     d.open &= ~NODE_BIT(node);
-    drain_look_ahead(&d);
+    drain_update_forecasts(&d);
     (void)place_plan(&d, on, n);
     for (unsigned i = 0; i < n && d.rc == 0; i++) {
         if (on[i]->claims == 1 && on[i]->claim[0].node == node) {
-            foresee(&d, on[i], &m);
+            predict_move(&d, on[i], &m);
             cb(ctx, &m);
         }
     }

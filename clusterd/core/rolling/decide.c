@@ -9,15 +9,16 @@
 
 #define JOBS_MAX 5 /* attempts per step; a job is lost when its node's clusterd restarts */
 
-struct turn {
+struct step_context {
     struct decide *d;
     const struct op *o;
     const struct rolling *u;
     const struct node *n; /* the host; NULL between two hosts */
 };
 
-static void fail(const struct turn *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static void fail(const struct turn *t, const char *fmt, ...)
+static void fail_update(const struct step_context *t, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+static void fail_update(const struct step_context *t, const char *fmt, ...)
 {
     char why[TEXT_SIZE];
     va_list ap;
@@ -29,18 +30,19 @@ static void fail(const struct turn *t, const char *fmt, ...)
 }
 
 /* Waits for a failing check to pass. Fails the update once the step's timer has expired. */
-static void wait_for(const struct turn *t, const char *why)
+static void wait_or_time_out(const struct step_context *t, const char *why)
 {
     if (!t->u->expired) {
         decide_note(t->d, "%s", why);
     } else if (t->n == NULL) {
-        fail(t, "the cluster is not ready for an update: %s", why);
+        fail_update(t, "the cluster is not ready for an update: %s", why);
     } else {
-        fail(t, "step '%s' on node '%s' timed out: %s", rolling_table[t->u->step].word, t->n->name, why);
+        fail_update(t, "step '%s' on node '%s' timed out: %s", rolling_table[t->u->step].word, t->n->name,
+                    why);
     }
 }
 
-static struct event *go_to(const struct turn *t, enum rolling_step step, const char *why)
+static struct event *go_to_step(const struct step_context *t, enum rolling_step step, const char *why)
 {
     struct event *e = decide_emit(t->d, EV_ROLLING_STEP, "%s", why);
 
@@ -53,19 +55,20 @@ static struct event *go_to(const struct turn *t, enum rolling_step step, const c
     return e;
 }
 
-static void run_job(const struct turn *t, const struct node *on, uint32_t to)
+static void run_job(const struct step_context *t, const struct node *on, uint32_t to)
 {
     const struct rolling_row *row = &rolling_table[t->u->step];
     char why[TEXT_SIZE];
     struct event *e;
 
     if (t->u->jobs >= JOBS_MAX) {
-        fail(t, "clusterd restarted %u times during step '%s' on node '%s'", JOBS_MAX, row->word, t->n->name);
+        fail_update(t, "clusterd restarted %u times during step '%s' on node '%s'", JOBS_MAX, row->word,
+                    t->n->name);
         return;
     }
     if (!decide_ready(t->d, on->id)) {
         (void)rolling_host_is_unfit(t->d, on, why);
-        wait_for(t, why);
+        wait_or_time_out(t, why);
         return;
     }
     e = decide_emit(t->d, EV_JOB, "%s",
@@ -82,7 +85,7 @@ static void run_job(const struct turn *t, const struct node *on, uint32_t to)
 
 /* Fails the update, and returns true, if the host cannot be finished within the maintenance window
  * (REQ-F12). */
-static bool window_ends(const struct turn *t, uint32_t drain_ms)
+static bool fail_if_window_too_short(const struct step_context *t, uint32_t drain_ms)
 {
     bool guess;
     int64_t needs_ms = (int64_t)drain_ms + rolling_host_ms(t->d->s, t->n->id, &guess);
@@ -91,23 +94,24 @@ static bool window_ends(const struct turn *t, uint32_t drain_ms)
     if (t->u->until_ms == 0 || needs_ms <= left_ms) {
         return false;
     }
-    fail(t, "node '%s' was not updated, because that takes about %s and the maintenance window has %s left",
-         t->n->name, duration_text(needs_ms).text, duration_text(left_ms > 0 ? left_ms : 0).text);
+    fail_update(
+        t, "node '%s' was not updated, because that takes about %s and the maintenance window has %s left",
+        t->n->name, duration_text(needs_ms).text, duration_text(left_ms > 0 ? left_ms : 0).text);
     return true;
 }
 
 /* ---- before updating a host ---- */
 
-struct outlook_of_drain {
+struct drain_prediction {
     const struct rolling *u;
     uint32_t ms;
     bool soon;
     char obstacle[TEXT_SIZE];
 };
 
-static void note_move(void *ctx, const struct rolling_move *m)
+static void collect_predicted_move(void *ctx, const struct rolling_move *m)
 {
-    struct outlook_of_drain *out = ctx;
+    struct drain_prediction *out = ctx;
     bool awaited = strcmp(out->u->blocked, "wait") == 0 && m->vm->blocks_update == out->u->op;
 
     if (m->kind != OP_NONE && m->end_ms > out->ms) {
@@ -121,17 +125,18 @@ static void note_move(void *ctx, const struct rolling_move *m)
 }
 
 /* True if a VM could not leave one of these nodes; the update then waits or fails. */
-static bool is_blocked(const struct turn *t, node_set nodes, uint32_t *drain_ms)
+static bool is_blocked(const struct step_context *t, node_set nodes, uint32_t *drain_ms)
 {
-    struct outlook_of_drain out = {.u = t->u};
+    struct drain_prediction out = {.u = t->u};
 
     for (; nodes != 0 && out.obstacle[0] == '\0' && t->d->rc == 0; nodes &= nodes - 1) {
-        t->d->rc = rolling_foresee(t->d->s, t->d->w, node_set_first(nodes), note_move, &out);
+        t->d->rc =
+            rolling_predict_drain(t->d->s, t->d->w, node_set_first(nodes), collect_predicted_move, &out);
     }
     if (out.obstacle[0] != '\0' && out.soon) {
-        wait_for(t, out.obstacle);
+        wait_or_time_out(t, out.obstacle);
     } else if (out.obstacle[0] != '\0') {
-        fail(t, "the cluster is not ready for an update: %s", out.obstacle);
+        fail_update(t, "the cluster is not ready for an update: %s", out.obstacle);
     }
     *drain_ms = out.ms;
     return out.obstacle[0] != '\0' || t->d->rc != 0;
@@ -139,18 +144,18 @@ static bool is_blocked(const struct turn *t, node_set nodes, uint32_t *drain_ms)
 
 /* Whether the cluster passes its health checks, and this round has made no decision that could change
  * that. */
-static bool is_calm(const struct turn *t)
+static bool cluster_is_ready(const struct step_context *t)
 {
     char why[TEXT_SIZE];
 
     if (rolling_cluster_is_unfit(t->d, false, why)) {
-        wait_for(t, why);
+        wait_or_time_out(t, why);
         return false;
     }
     return t->d->out == NULL || t->d->out->n == 0;
 }
 
-static bool wakes_nodes(const struct turn *t)
+static bool wake_sleeping_nodes(const struct step_context *t)
 {
     bool some = false;
 
@@ -168,7 +173,7 @@ static bool wakes_nodes(const struct turn *t)
     return some;
 }
 
-static void finish(const struct turn *t)
+static void finish_update(const struct step_context *t)
 {
     const struct rolling *u = t->u;
     int updated = __builtin_popcountll(u->done & ~u->skipped);
@@ -185,17 +190,17 @@ static void finish(const struct turn *t)
     decide_op_end(t->d, t->o, OPS_DONE, why);
 }
 
-static void step_check(const struct turn *t)
+static void step_check(const struct step_context *t)
 {
     node_set pending = t->u->hosts & ~t->u->done;
-    struct turn next = *t;
+    struct step_context next = *t;
     uint32_t drain_ms;
 
     if (pending == 0) {
-        finish(t);
+        finish_update(t);
         return;
     }
-    if (wakes_nodes(t) || !is_calm(t)) {
+    if (wake_sleeping_nodes(t) || !cluster_is_ready(t)) {
         return;
     }
     /* The VMs of all hosts are checked before the first host is touched. */
@@ -203,95 +208,97 @@ static void step_check(const struct turn *t)
         return;
     }
     next.n = state_node(t->d->s, rolling_next_host(t->d->s, pending));
-    if (!window_ends(&next, 0)) {
-        (void)go_to(&next, ROLLING_PREPARE, "all nodes, volumes and replicas are healthy");
+    if (!fail_if_window_too_short(&next, 0)) {
+        (void)go_to_step(&next, ROLLING_PREPARE, "all nodes, volumes and replicas are healthy");
     }
 }
 
-static void step_prepare(const struct turn *t)
+static void step_prepare(const struct step_context *t)
 {
     uint32_t drain_ms;
 
     if (t->u->outcome == STEP_OPEN) {
         run_job(t, t->n, 0);
     } else if (t->u->outcome == STEP_NO_UPDATE && t->u->reboot != REBOOT_ALWAYS && !t->n->update.changed) {
-        (void)go_to(t, ROLLING_CHECK, "the host has nothing to install and needs no reboot");
-    } else if (is_calm(t) && !is_blocked(t, NODE_BIT(t->n->id), &drain_ms) && !window_ends(t, drain_ms)) {
-        (void)go_to(t, ROLLING_DRAIN, "the cluster is healthy, and can do without this node");
+        (void)go_to_step(t, ROLLING_CHECK, "the host has nothing to install and needs no reboot");
+    } else if (cluster_is_ready(t) && !is_blocked(t, NODE_BIT(t->n->id), &drain_ms) &&
+               !fail_if_window_too_short(t, drain_ms)) {
+        (void)go_to_step(t, ROLLING_DRAIN, "the cluster is healthy, and can do without this node");
     }
 }
 
-static void step_drain(const struct turn *t)
+static void step_drain(const struct step_context *t)
 {
     if (t->u->outcome == STEP_DONE) {
-        (void)go_to(t, ROLLING_RECORD, "the node is empty");
+        (void)go_to_step(t, ROLLING_RECORD, "the node is empty");
     } else if (t->u->outcome == STEP_FAILED && strcmp(t->u->blocked, "wait") == 0 &&
                t->n->mode == MODE_DRAINING && node_holds_vms(t->d->s, t->n->id)) {
-        (void)go_to(t, ROLLING_BLOCKED, t->u->error);
+        (void)go_to_step(t, ROLLING_BLOCKED, t->u->error);
     } else if (t->u->outcome == STEP_FAILED) {
-        fail(t, "node '%s' could not be drained: %s", t->n->name, t->u->error);
+        fail_update(t, "node '%s' could not be drained: %s", t->n->name, t->u->error);
     }
 }
 
-static void step_blocked(const struct turn *t)
+static void step_blocked(const struct step_context *t)
 {
     if (node_holds_vms(t->d->s, t->n->id) || t->n->op != 0 || !decide_ready(t->d, t->n->id)) {
-        wait_for(t, "VMs are still on the node; migrate or stop them to let the update continue");
+        wait_or_time_out(t, "VMs are still on the node; migrate or stop them to let the update continue");
     } else {
-        (void)go_to(t, ROLLING_DRAIN, "the VMs that could not be migrated have left the node");
+        (void)go_to_step(t, ROLLING_DRAIN, "the VMs that could not be migrated have left the node");
     }
 }
 
 /* ---- updating the host ---- */
 
-static void step_record(const struct turn *t)
+static void step_record(const struct step_context *t)
 {
     if (t->u->outcome == STEP_OPEN) {
         run_job(t, t->n, 0);
     } else {
-        (void)go_to(t, ROLLING_INSTALL, "the host's state is recorded");
+        (void)go_to_step(t, ROLLING_INSTALL, "the host's state is recorded");
     }
 }
 
-static void change_host(const struct turn *t)
+static void change_host(const struct step_context *t)
 {
     char why[TEXT_SIZE];
 
     if (rolling_host_is_needed(t->d->s, t->n, why)) { /* the host must be empty, and all nodes online (N8) */
-        wait_for(t, why);
+        wait_or_time_out(t, why);
     } else {
         run_job(t, t->n, 0);
     }
 }
 
-static void step_install(const struct turn *t)
+static void step_install(const struct step_context *t)
 {
     const struct rolling *u = t->u;
     bool needs_reboot = u->outcome == STEP_NEEDS_REBOOT;
 
     if (u->outcome == STEP_OPEN) {
-        if (u->jobs > 0 || !window_ends(t, 0)) {
+        if (u->jobs > 0 || !fail_if_window_too_short(t, 0)) {
             change_host(t);
         }
     } else if (u->reboot == REBOOT_ALWAYS || (needs_reboot && u->reboot == REBOOT_AUTO)) {
-        (void)go_to(t, ROLLING_REBOOT, needs_reboot ? "the update needs a reboot" : "--reboot always");
+        (void)go_to_step(t, ROLLING_REBOOT, needs_reboot ? "the update needs a reboot" : "--reboot always");
     } else {
-        (void)go_to(t, ROLLING_VERIFY,
-                    needs_reboot ? "the update needs a reboot, which is left to the operator (--reboot never)"
-                                 : "the update needs no reboot");
+        (void)go_to_step(t, ROLLING_VERIFY,
+                         needs_reboot
+                             ? "the update needs a reboot, which is left to the operator (--reboot never)"
+                             : "the update needs no reboot");
     }
 }
 
-static void step_reboot(const struct turn *t)
+static void step_reboot(const struct step_context *t)
 {
     bool booted = t->n->booted > t->u->step_index;
 
     if (booted && decide_ready(t->d, t->n->id)) {
-        (void)go_to(t, ROLLING_VERIFY, "the host has rebooted and joined the cluster");
+        (void)go_to_step(t, ROLLING_VERIFY, "the host has rebooted and joined the cluster");
     } else if (booted || t->n->state == NODE_OFFLINE) {
-        wait_for(t, "the host has not joined the cluster after its reboot");
+        wait_or_time_out(t, "the host has not joined the cluster after its reboot");
     } else if (t->u->outcome != STEP_OPEN) {
-        wait_for(t, "the host has not shut down for its reboot");
+        wait_or_time_out(t, "the host has not shut down for its reboot");
     } else {
         change_host(t);
     }
@@ -301,31 +308,31 @@ static void step_reboot(const struct turn *t)
 
 /* Returns the node that sends the canary VM, or 0. Prefers a host that is not updated yet, because the
  * real VMs will come from such hosts. */
-static uint32_t canary_peer(const struct turn *t)
+static uint32_t canary_peer(const struct step_context *t)
 {
     node_set peers = (t->d->live_closed & NODE_BIT(t->n->id)) == 0 ? t->d->open & ~t->d->live_closed : 0;
 
     return node_set_first((peers & ~t->u->done) != 0 ? peers & ~t->u->done : peers);
 }
 
-static void step_verify(const struct turn *t)
+static void step_verify(const struct step_context *t)
 {
     char why[TEXT_SIZE];
     struct event *e;
 
     /* A node that the operator had drained need not have its volumes; only its vote is needed. */
-    if ((t->n->update.held && rolling_host_is_unfit(t->d, t->n, why)) || rolling_lacks_a_node(t->d, why)) {
-        wait_for(t, why);
+    if ((t->n->update.held && rolling_host_is_unfit(t->d, t->n, why)) || rolling_node_not_ready(t->d, why)) {
+        wait_or_time_out(t, why);
     } else if (t->u->outcome == STEP_OPEN) {
         run_job(t, t->n, 0);
     } else if (canary_peer(t) == 0 || !t->n->update.held) {
-        (void)go_to(t, ROLLING_SETTLE, "the host is intact; no VMs will be live-migrated to it");
-    } else if ((e = go_to(t, ROLLING_CANARY_IN, "the host is intact")) != NULL) {
+        (void)go_to_step(t, ROLLING_SETTLE, "the host is intact; no VMs will be live-migrated to it");
+    } else if ((e = go_to_step(t, ROLLING_CANARY_IN, "the host is intact")) != NULL) {
         e->to = canary_peer(t);
     }
 }
 
-static void step_canary(const struct turn *t)
+static void step_canary(const struct step_context *t)
 {
     const struct node *peer = &t->d->s->node[t->u->peer];
     bool in = t->u->step == ROLLING_CANARY_IN;
@@ -333,22 +340,22 @@ static void step_canary(const struct turn *t)
     if (t->u->outcome == STEP_OPEN) {
         run_job(t, in ? peer : t->n, in ? t->n->id : peer->id);
     } else {
-        (void)go_to(t, in ? ROLLING_CANARY_OUT : ROLLING_SETTLE, "the canary VM has migrated");
+        (void)go_to_step(t, in ? ROLLING_CANARY_OUT : ROLLING_SETTLE, "the canary VM has migrated");
     }
 }
 
-static void step_settle(const struct turn *t)
+static void step_settle(const struct step_context *t)
 {
     const char *ailment = core_ailment(t->d->w, t->n->id);
     bool ready = decide_ready(t->d, t->n->id); /* briefly false after each election */
     char why[TEXT_SIZE];
 
     if (t->n->state != NODE_ONLINE || t->n->session != t->u->session) {
-        fail(t, "node '%s' did not stay healthy: its clusterd stopped or restarted", t->n->name);
+        fail_update(t, "node '%s' did not stay healthy: its clusterd stopped or restarted", t->n->name);
     } else if ((ailment != NULL || (ready && t->n->update.held)) && rolling_host_is_unfit(t->d, t->n, why)) {
-        fail(t, "node '%s' did not stay healthy: %s", t->n->name, why);
+        fail_update(t, "node '%s' did not stay healthy: %s", t->n->name, why);
     } else if (ready && t->u->expired) {
-        (void)go_to(t, ROLLING_CHECK, "the host has passed all checks");
+        (void)go_to_step(t, ROLLING_CHECK, "the host has passed all checks");
     }
 }
 
@@ -363,7 +370,7 @@ static bool has_canary(const struct rolling *u)
 
 void rolling_next(struct decide *d, const struct op *o)
 {
-    static void (*const steps[ROLLING_STEPS])(const struct turn *t) = {
+    static void (*const steps[ROLLING_STEPS])(const struct step_context *t) = {
         [ROLLING_CHECK] = step_check,      [ROLLING_PREPARE] = step_prepare,
         [ROLLING_DRAIN] = step_drain,      [ROLLING_BLOCKED] = step_blocked,
         [ROLLING_RECORD] = step_record,    [ROLLING_INSTALL] = step_install,
@@ -371,16 +378,16 @@ void rolling_next(struct decide *d, const struct op *o)
         [ROLLING_CANARY_IN] = step_canary, [ROLLING_CANARY_OUT] = step_canary,
         [ROLLING_SETTLE] = step_settle};
     const struct rolling *u = &d->s->rolling;
-    const struct turn t = {d, o, u, state_node(d->s, u->node)};
+    const struct step_context t = {d, o, u, state_node(d->s, u->node)};
     const struct rolling_row *row = &rolling_table[u->step];
 
     if (op_has_job(d->s, o->id)) {
         return;
     }
     if (u->abort[0] != '\0' || (t.n == NULL && u->step != ROLLING_CHECK)) {
-        fail(&t, "%s", u->abort);
+        fail_update(&t, "%s", u->abort);
     } else if (u->outcome == STEP_FAILED && row->job != JOB_NONE) {
-        fail(&t, "step '%s' failed on node '%s': %s", row->word, t.n->name, u->error);
+        fail_update(&t, "step '%s' failed on node '%s': %s", row->word, t.n->name, u->error);
     } else if (o->cancel && !has_canary(u)) {
         decide_op_end(d, o, OPS_CANCELLED, "cancelled by the operator");
     } else if (!u->paused || has_canary(u)) {

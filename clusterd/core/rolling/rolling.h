@@ -33,7 +33,7 @@ struct op *rolling_running(const struct state *s);
 /* Returns the nodes that the running update has not finished yet. */
 node_set rolling_pending(const struct state *s);
 /* Whether the drain is part of the rolling update. */
-bool rolling_owns(const struct state *s, const struct op *drain);
+bool rolling_owns_drain(const struct state *s, const struct op *drain);
 /* Whether the update may shut the VM down: its plan listed the VM as unable to leave, and the operator
  * gave --blocked shutdown (N8). */
 bool rolling_may_stop(const struct state *s, const struct vm *vm);
@@ -54,7 +54,7 @@ void rolling_op_ended(struct apply *a, const struct op *o);
 /* Makes a running update fail because of an event on a node. `what` describes it, as in "was lost". */
 void rolling_abort(struct state *s, const struct node *n, const char *what);
 /* Rejects a command that would give VMs to the node while it is being updated (N8). */
-int rolling_check_free(struct apply *a, const struct node *n);
+int rolling_check_not_updating(struct apply *a, const struct node *n);
 void rolling_deadlines(const struct state *s, void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int deadline_rolling(struct apply *a);
 
@@ -71,7 +71,7 @@ void rolling_waits(const struct state *s, const struct world *w, char why[TEXT_S
 /* The host must not be changed or rebooted now (N8). */
 bool rolling_host_is_needed(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 /* Some node is offline, unhealthy or not ready. */
-bool rolling_lacks_a_node(const struct decide *d, char why[TEXT_SIZE]);
+bool rolling_node_not_ready(const struct decide *d, char why[TEXT_SIZE]);
 /* The cluster is not healthy enough to take a host out of service. may_sleep ignores sleeping nodes. */
 bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[TEXT_SIZE]);
 /* The node is offline, unhealthy or not ready, or lacks a volume. */
@@ -95,7 +95,7 @@ struct rolling_move {
 };
 /* Predicts a drain of the node, and calls cb for each running VM. Writes to the VMs' scratch fields, like
  * core_waits_new(). Returns 0 or RC_NO_MEMORY. */
-int rolling_foresee(const struct state *s, const struct world *w, uint32_t node,
-                    void (*cb)(void *ctx, const struct rolling_move *m), void *ctx);
+int rolling_predict_drain(const struct state *s, const struct world *w, uint32_t node,
+                          void (*cb)(void *ctx, const struct rolling_move *m), void *ctx);
 
 #endif

@@ -28,7 +28,7 @@ static bool is_hash(const char *text)
     return text != NULL && strlen(text) == SITE_TEXT - 1 && text[strspn(text, "0123456789abcdef")] == '\0';
 }
 
-static struct site *the_site(struct apply *a)
+static struct site *require_site(struct apply *a)
 {
     struct site *site = state_site(a->s, a->e->subject);
 
@@ -40,7 +40,7 @@ static struct site *the_site(struct apply *a)
 }
 
 /* Returns the site that the command names, creating it if necessary. Returns NULL after a rejection. */
-static struct site *site_make(struct apply *a)
+static struct site *find_or_add_site(struct apply *a)
 {
     struct site *site = state_site(a->s, a->e->subject);
 
@@ -69,7 +69,7 @@ static struct site *site_make(struct apply *a)
  * Checks that the CA fingerprint `peer` matches the site `known` (NULL for a new site) and belongs to no
  * other site. `peer` may be NULL, for a site that is already paired or will present its CA later.
  */
-static int check_peer(struct apply *a, const struct site *known, const char *peer)
+static int check_ca_fingerprint(struct apply *a, const struct site *known, const char *peer)
 {
     if (peer == NULL) {
         return 0;
@@ -97,20 +97,20 @@ static int check_peer(struct apply *a, const struct site *known, const char *pee
     return 0;
 }
 
-static void take_peer(struct site *site, const char *peer)
+static void set_ca_fingerprint(struct site *site, const char *peer)
 {
     if (peer != NULL) {
         text_copy(site->peer, sizeof site->peer, peer);
     }
 }
 
-static bool is_known(const struct site *site)
+static bool is_paired(const struct site *site)
 {
     return site != NULL && site->peer[0] != '\0';
 }
 
-static void take_proofs(struct site *site, uint32_t received, uint32_t unproven, int64_t proven_ms,
-                        const char *text)
+static void set_test_boot_results(struct site *site, uint32_t received, uint32_t unproven, int64_t proven_ms,
+                                  const char *text)
 {
     site->received = received;
     site->unproven = unproven;
@@ -134,19 +134,19 @@ int cmd_site_accept(struct apply *a)
     if (check_has_files(a, v) != 0 || check_shared(a, v) != 0) {
         return a->out->rc;
     }
-    if (peer == NULL && !is_known(site) && !is_hash(hash)) {
+    if (peer == NULL && !is_paired(site) && !is_hash(hash)) {
         return reject(a, RC_USAGE,
                       "site '%s' is not paired with this cluster yet, so a pairing key is required",
                       a->e->subject);
     }
-    if (check_peer(a, site, peer) != 0 || (site = site_make(a)) == NULL) {
+    if (check_ca_fingerprint(a, site, peer) != 0 || (site = find_or_add_site(a)) == NULL) {
         return a->out->rc;
     }
-    take_peer(site, peer);
+    set_ca_fingerprint(site, peer);
     fields_apply(&site_type, "site accept", a->e, a->s->level, site);
-    text_copy(site->secret_hash, sizeof site->secret_hash, is_known(site) ? "" : hash);
+    text_copy(site->secret_hash, sizeof site->secret_hash, is_paired(site) ? "" : hash);
     if (!site->prove) {
-        take_proofs(site, 0, 0, 0, "");
+        set_test_boot_results(site, 0, 0, 0, "");
     }
     return 0;
 }
@@ -161,7 +161,7 @@ int cmd_site_add(struct apply *a)
         return reject(a, RC_USAGE, "'%.200s' is not a valid address list; use ADDRESS[:PORT],…",
                       addresses ? addresses : "");
     }
-    if ((peer == NULL && !is_known(site)) || (secret != NULL && strlen(secret) >= SITE_TEXT)) {
+    if ((peer == NULL && !is_paired(site)) || (secret != NULL && strlen(secret) >= SITE_TEXT)) {
         (void)reject(a, RC_USAGE,
                      "the pairing key (--key) is missing or invalid; use the key that site '%s' generated "
                      "for this cluster",
@@ -169,10 +169,10 @@ int cmd_site_add(struct apply *a)
         advise(a, "to get the key, run this at that site: clusterctl site accept NAME --volume VOLUME");
         return RC_USAGE;
     }
-    if (check_peer(a, site, peer) != 0 || (site = site_make(a)) == NULL) {
+    if (check_ca_fingerprint(a, site, peer) != 0 || (site = find_or_add_site(a)) == NULL) {
         return a->out->rc;
     }
-    take_peer(site, peer);
+    set_ca_fingerprint(site, peer);
     fields_apply(&site_type, "site add", a->e, a->s->level, site);
     if (secret != NULL) {
         text_copy(site->secret, sizeof site->secret, secret);
@@ -182,7 +182,7 @@ int cmd_site_add(struct apply *a)
 
 int cmd_site_remove(struct apply *a)
 {
-    struct site *site = the_site(a);
+    struct site *site = require_site(a);
 
     if (site == NULL) {
         return a->out->rc;
@@ -205,13 +205,13 @@ int cmd_site_remove(struct apply *a)
 
 int cmd_site_pair(struct apply *a)
 {
-    struct site *site = the_site(a);
+    struct site *site = require_site(a);
     const char *peer = event_get(a->e, "peer");
 
-    if (site == NULL || check_peer(a, site, peer ? peer : "") != 0) {
+    if (site == NULL || check_ca_fingerprint(a, site, peer ? peer : "") != 0) {
         return a->out->rc;
     }
-    take_peer(site, peer);
+    set_ca_fingerprint(site, peer);
     text_copy(site->secret, sizeof site->secret, "");
     text_copy(site->secret_hash, sizeof site->secret_hash, "");
     return 0;
@@ -219,7 +219,7 @@ int cmd_site_pair(struct apply *a)
 
 int cmd_site_report(struct apply *a)
 {
-    struct site *site = the_site(a);
+    struct site *site = require_site(a);
 
     if (site == NULL) {
         return a->out->rc;
@@ -228,9 +228,9 @@ int cmd_site_report(struct apply *a)
         return reject(a, RC_REFUSED,
                       "daily boot tests (--prove) are not enabled for the replicas of site '%s'", site->name);
     }
-    take_proofs(site, (uint32_t)event_get_u64(a->e, "replicas", 0),
-                (uint32_t)event_get_u64(a->e, "unproven", 0), (int64_t)event_get_u64(a->e, "proven", 0),
-                a->e->text);
+    set_test_boot_results(site, (uint32_t)event_get_u64(a->e, "replicas", 0),
+                          (uint32_t)event_get_u64(a->e, "unproven", 0),
+                          (int64_t)event_get_u64(a->e, "proven", 0), a->e->text);
     return 0;
 }
 

@@ -54,7 +54,7 @@ static bool is_online(const struct state *s, uint32_t id)
     return n != NULL && n->state == NODE_ONLINE;
 }
 
-uint32_t vm_replicator(const struct state *s, const struct vm *vm)
+uint32_t vm_replicating_node(const struct state *s, const struct vm *vm)
 {
     uint32_t where = vm->claims > 0 ? vm_where(s, vm) : vm->owner;
     uint32_t usual = is_online(s, where) ? where : s->coordinator;
@@ -73,9 +73,9 @@ uint32_t vm_replicator(const struct state *s, const struct vm *vm)
 
 /* ---- commands ---- */
 
-struct vm_replica *the_replica(struct apply *a, struct vm **vm)
+struct vm_replica *require_replica(struct apply *a, struct vm **vm)
 {
-    *vm = the_vm(a);
+    *vm = require_vm(a);
     if (*vm != NULL && (*vm)->replica == NULL) {
         (void)reject(a, RC_NOT_FOUND, "VM '%s' has no replica", (*vm)->name);
         advise(a, "create a replica: clusterctl replica add %s --to SITE", (*vm)->name);
@@ -90,7 +90,7 @@ static bool guest_address_ok(const char *address)
 }
 
 /* Validates and copies the replication settings that the command gives. The others stay unchanged. */
-static int take_settings(struct apply *a, struct vm_replica *r)
+static int read_replica_settings(struct apply *a, struct vm_replica *r)
 {
     uint64_t every_ms = event_get_u64(a->e, "every_ms", r->every_ms), any;
     uint64_t points = event_get_u64(a->e, "points", r->points);
@@ -137,7 +137,7 @@ static int check_shared_files(struct apply *a, const struct vm *vm)
     return RC_REFUSED;
 }
 
-static int check_add(struct apply *a, const struct vm *vm)
+static int check_replica_add(struct apply *a, const struct vm *vm)
 {
     const char *name = event_get(a->e, "site"), *disks = event_get(a->e, "disks");
     const struct site *site = name != NULL ? state_site(a->s, name) : NULL;
@@ -182,10 +182,10 @@ static int check_add(struct apply *a, const struct vm *vm)
 
 int cmd_replica_add(struct apply *a)
 {
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     struct vm_replica *r;
 
-    if (vm == NULL || check_add(a, vm) != 0) {
+    if (vm == NULL || check_replica_add(a, vm) != 0) {
         return a->out->rc;
     }
     r = calloc(1, sizeof *r);
@@ -193,7 +193,7 @@ int cmd_replica_add(struct apply *a)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     r->every_ms = REPLICA_EVERY_MS;
-    if (take_settings(a, r) != 0) {
+    if (read_replica_settings(a, r) != 0) {
         free(r);
         return a->out->rc;
     }
@@ -207,9 +207,9 @@ int cmd_replica_add(struct apply *a)
 int cmd_replica_set(struct apply *a)
 {
     struct vm *vm;
-    struct vm_replica *r = the_replica(a, &vm);
+    struct vm_replica *r = require_replica(a, &vm);
 
-    if (r == NULL || take_settings(a, r) != 0) {
+    if (r == NULL || read_replica_settings(a, r) != 0) {
         return a->out->rc;
     }
     r->paused = event_get_u64(a->e, "paused", r->paused) != 0;
@@ -223,7 +223,7 @@ int cmd_replica_set(struct apply *a)
 int cmd_replica_remove(struct apply *a)
 {
     struct vm *vm;
-    struct vm_replica *r = the_replica(a, &vm);
+    struct vm_replica *r = require_replica(a, &vm);
 
     if (r == NULL) {
         return a->out->rc;
@@ -246,7 +246,7 @@ int cmd_replica_remove(struct apply *a)
 
 /* After a planned failover, discards the VM's saved state, because the replica site has restored it (C6,
  * H1). */
-static void memory_is_gone(struct vm *vm)
+static void discard_transferred_state(struct vm *vm)
 {
     if (vm->replica->wish != 0) {
         vm->saved.tag = 0;
@@ -255,7 +255,7 @@ static void memory_is_gone(struct vm *vm)
 }
 
 /* Applies the replica site's report on whether it has taken over the VM (H2). */
-static int take_word(struct apply *a, struct vm *vm, bool taken_over)
+static int apply_takeover_report(struct apply *a, struct vm *vm, bool taken_over)
 {
     struct vm_replica *r = vm->replica;
 
@@ -265,12 +265,12 @@ static int take_word(struct apply *a, struct vm *vm, bool taken_over)
                       "outdated and is ignored (H2)",
                       vm->name);
     }
-    if (!taken_over && vm_goes_to_site(vm) && replica_take_back(a, vm) != 0) {
+    if (!taken_over && vm_is_failing_over(vm) && replica_cancel_failover(a, vm) != 0) {
         return a->out->rc;
     }
     if (taken_over && vm->claims == 0) {
         vm->wanted = WANT_STOPPED;
-        memory_is_gone(vm);
+        discard_transferred_state(vm);
     }
     if (taken_over && !r->taken_over) {
         r->since_ms = a->e->time_ms;
@@ -283,7 +283,7 @@ static int take_word(struct apply *a, struct vm *vm, bool taken_over)
 int cmd_replica_report(struct apply *a)
 {
     struct vm *vm;
-    struct vm_replica *r = the_replica(a, &vm);
+    struct vm_replica *r = require_replica(a, &vm);
     const char *state = event_get(a->e, "state"), *taken_over = event_get(a->e, "taken_over");
     uint64_t proven_ms = event_get_u64(a->e, "proven", 0);
     uint32_t health = REPLICA_COPYING;
@@ -292,7 +292,7 @@ int cmd_replica_report(struct apply *a)
         return a->out->rc;
     }
     if (taken_over != NULL) {
-        return take_word(a, vm, strcmp(taken_over, "1") == 0);
+        return apply_takeover_report(a, vm, strcmp(taken_over, "1") == 0);
     }
     if (proven_ms != 0) {
         r->proven_ms = (int64_t)proven_ms;
@@ -314,7 +314,7 @@ int cmd_replica_report(struct apply *a)
 
 /* ---- possible failovers after a cold start (H2) ---- */
 
-void replicas_ask(struct apply *a)
+void replicas_mark_unconfirmed(struct apply *a)
 {
     for (unsigned i = 0; i < a->s->vms && a->s->level >= 6; i++) {
         struct vm_replica *r = a->s->vm[i]->replica;
@@ -325,7 +325,7 @@ void replicas_ask(struct apply *a)
     }
 }
 
-void replicas_lived_on(struct apply *a, const struct node *n)
+void replicas_clear_unconfirmed(struct apply *a, const struct node *n)
 {
     unsigned count;
     struct vm *const *asked = state_subset(a->s, VMS_ASKED, &count);
@@ -333,7 +333,7 @@ void replicas_lived_on(struct apply *a, const struct node *n)
     for (unsigned i = 0; i < count && a->s->level >= 6; i++) {
         struct vm_replica *r = asked[i]->replica;
 
-        if (r != NULL && r->asked > n->booted && !vm_goes_to_site(asked[i])) {
+        if (r != NULL && r->asked > n->booted && !vm_is_failing_over(asked[i])) {
             r->asked = 0;
             state_touch(a->s, asked[i]);
         }

@@ -34,13 +34,13 @@ bool vm_may_be_at_site(const struct vm *vm);
  */
 const char *vm_scratch_path(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns the node that replicates the VM, or 0 if no node is online. */
-uint32_t vm_replicator(const struct state *s, const struct vm *vm);
+uint32_t vm_replicating_node(const struct state *s, const struct vm *vm);
 
 /* Whether the replica site has requested a failover that is neither complete nor cancelled (H1). */
-bool vm_goes_to_site(const struct vm *vm);
+bool vm_is_failing_over(const struct vm *vm);
 /* Whether that failover sends the VM's memory while the VM runs. Only the agent acts differently; the
  * state changes as for any save. */
-bool vm_goes_live(const struct state *s, const struct vm *vm);
+bool vm_is_failing_over_live(const struct state *s, const struct vm *vm);
 
 /* ---- site/apply.c ---- */
 
@@ -60,14 +60,14 @@ int cmd_replica_remove(struct apply *a);
 int cmd_replica_report(struct apply *a);
 /* Returns the replica of the VM that the command names, and that VM in *vm. Returns NULL after a
  * rejection. */
-struct vm_replica *the_replica(struct apply *a, struct vm **vm);
+struct vm_replica *require_replica(struct apply *a, struct vm **vm);
 
 /* Marks all replicated VMs as possibly failed over. Called when the coordinator has just booted, and must
  * assume that all hosts were off (H2). */
-void replicas_ask(struct apply *a);
+void replicas_mark_unconfirmed(struct apply *a);
 /* Clears that mark if node n has been running since before it was set, which shows that not all hosts were
  * off. */
-void replicas_lived_on(struct apply *a, const struct node *n);
+void replicas_clear_unconfirmed(struct apply *a, const struct node *n);
 /* Rejects `vm start` for a VM that may be running at its replica site, unless --force was given (H2). */
 int replica_check_start(struct apply *a, struct vm *vm);
 /* Returns true, with the reason in `why`, if the VM must not start because of a possible failover (H2). */
@@ -78,6 +78,6 @@ bool vm_waits_for_site(const struct vm *vm, char why[TEXT_SIZE]);
 int cmd_replica_give(struct apply *a);
 /* Handles a cancelled failover: restarts the VM here if it was running. Returns 0, or rejects the event,
  * which the site must then send again. */
-int replica_take_back(struct apply *a, struct vm *vm);
+int replica_cancel_failover(struct apply *a, struct vm *vm);
 
 #endif

@@ -4,19 +4,19 @@
 
 #include <string.h>
 
-bool vm_goes_to_site(const struct vm *vm)
+bool vm_is_failing_over(const struct vm *vm)
 {
     return vm->replica != NULL && vm->replica->wish != 0 && vm->replica->asked != 0;
 }
 
-bool vm_goes_live(const struct state *s, const struct vm *vm)
+bool vm_is_failing_over_live(const struct state *s, const struct vm *vm)
 {
     const struct op *o = state_op(s, vm->op);
 
-    return vm_goes_to_site(vm) && o != NULL && o->kind == OP_SAVE && (o->flags & EVF_WARM) != 0;
+    return vm_is_failing_over(vm) && o != NULL && o->kind == OP_SAVE && (o->flags & EVF_WARM) != 0;
 }
 
-static int check(struct apply *a, const struct vm *vm, const struct vm_replica *r)
+static int check_failover_request(struct apply *a, const struct vm *vm, const struct vm_replica *r)
 {
     const char *site = event_get(a->e, "site");
 
@@ -49,20 +49,20 @@ static int check(struct apply *a, const struct vm *vm, const struct vm_replica *
 int cmd_replica_give(struct apply *a)
 {
     struct vm *vm;
-    struct vm_replica *r = the_replica(a, &vm);
+    struct vm_replica *r = require_replica(a, &vm);
     bool runs;
 
-    if (r == NULL || check(a, vm, r) != 0) {
+    if (r == NULL || check_failover_request(a, vm, r) != 0) {
         return a->out->rc;
     }
-    if (vm_goes_to_site(vm)) { /* a repeated or renewed request */
+    if (vm_is_failing_over(vm)) { /* a repeated or renewed request */
         r->asked = r->wish != a->e->id ? a->index : r->asked;
         r->wish = a->e->id;
         return 0;
     }
     runs = vm->wanted == WANT_RUNNING || vm->claims != 0;
     /* With EVF_SAVE the VM is saved instead of shut down, so that its memory can be sent too. */
-    if (runs ? op_row(OP_STOP)->driver->begin(a) != 0 : vm_not_busy(a, vm) != 0) {
+    if (runs ? op_row(OP_STOP)->driver->begin(a) != 0 : check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
     /* From now on the VM may run at the replica site. All writes until it stops here are still replicated. */
@@ -72,15 +72,15 @@ int cmd_replica_give(struct apply *a)
     return 0;
 }
 
-int replica_take_back(struct apply *a, struct vm *vm)
+int replica_cancel_failover(struct apply *a, struct vm *vm)
 {
     struct vm_replica *r = vm->replica;
 
-    if (vm_not_busy(a, vm) != 0 || (r->ran && vm->claims == 0 && vm_start(a, vm, 0) != 0)) {
+    if (check_vm_not_busy(a, vm) != 0 || (r->ran && vm->claims == 0 && vm_start(a, vm, 0) != 0)) {
         return a->out->rc;
     }
     if (r->ran) {
-        vm_should_run(vm); /* even if its stop had failed */
+        vm_set_wanted_running(vm); /* even if its stop had failed */
     }
     r->wish = 0;
     r->ran = false;

@@ -9,11 +9,11 @@
 
 /* Whether the VM's definition contains the path, or a path below it. A TPM directory appears only in the
  * XML. */
-static bool names_it(const struct vm *vm, const char *path)
+static bool definition_has_path(const struct vm *vm, const char *path)
 {
     size_t n = strlen(path);
 
-    if (copy_names(vm->disk, vm->disks, path)) {
+    if (disks_contain_path(vm->disk, vm->disks, path)) {
         return true;
     }
     for (const char *at = vm->xml; n > 0 && at != NULL && (at = strstr(at, path)) != NULL; at += n) {
@@ -27,7 +27,7 @@ static bool names_it(const struct vm *vm, const char *path)
 void copy_follow(struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
-        (void)copy_forget_target(vm, vm->disk[i]); /* the disk now holds the VM's real data (D12) */
+        (void)copy_revoke_target(vm, vm->disk[i]); /* the disk now holds the VM's real data (D12) */
     }
     for (unsigned i = 0; vm->copy != NULL && i < vm->copy->files; i++) {
         struct vm_copied *f = &vm->copy->file[i];
@@ -35,9 +35,9 @@ void copy_follow(struct vm *vm)
         if (f->is == COPIED_WASTE) {
             continue;
         }
-        if (f->to[0] != '\0' && names_it(vm, f->to)) {
+        if (f->to[0] != '\0' && definition_has_path(vm, f->to)) {
             f->is = COPIED;
-        } else if (f->is == COPIED && names_it(vm, f->from)) {
+        } else if (f->is == COPIED && definition_has_path(vm, f->from)) {
             f->is = COPIED_NOT;
         }
     }
@@ -59,7 +59,7 @@ void copy_tidy(const struct state *s, struct vm *vm)
         /* Keep a target reserved while a lost agent may still write to it (D12). */
         bool reserved = f->is == COPIED_NOT && c->agent_on != 0 && disk_is_named_target(f->to);
 
-        if (f->is == COPIED_LATER || reserved || (waste != NULL && copy_is_waste(s, waste))) {
+        if (f->is == COPIED_LATER || reserved || (waste != NULL && copy_is_deletable(s, waste))) {
             c->file[kept++] = *f;
         }
     }
@@ -132,7 +132,7 @@ void copy_begins(struct apply *a, struct vm *vm, enum job_kind kind)
 /* ---- results ---- */
 
 /* Returns the number that follows the key, such as " ms=", or 0 if the key is missing. */
-static uint64_t figure(const char *said, const char *key)
+static uint64_t parse_figure(const char *said, const char *key)
 {
     const char *at = strstr(said, key);
     uint64_t n = 0;
@@ -144,10 +144,11 @@ static uint64_t figure(const char *said, const char *key)
 }
 
 /* Records the copy's speed in the target volume, for estimates of later copies. */
-static void note_rate(struct apply *a, const struct vm_copy *c)
+static void record_copy_rate(struct apply *a, const struct vm_copy *c)
 {
     const char *said = event_get(a->e, "copied");
-    uint64_t bytes = said != NULL ? figure(said, "bytes=") : 0, ms = said != NULL ? figure(said, " ms=") : 0;
+    uint64_t bytes = said != NULL ? parse_figure(said, "bytes=") : 0,
+             ms = said != NULL ? parse_figure(said, " ms=") : 0;
     const struct volume *v = c->files > 0 ? vm_volume(a->s, c->file[0].to) : NULL;
 
     if (v != NULL && ms > 0 && bytes / ms < UINT64_MAX / 1000) {
@@ -157,7 +158,7 @@ static void note_rate(struct apply *a, const struct vm_copy *c)
 
 /* After the disks have moved, updates the status of the other files, such as the firmware directory and
  * the saved state. */
-static void others_moved(struct apply *a, struct vm *vm, enum job_kind kind)
+static void mark_other_files_moved(struct apply *a, struct vm *vm, enum job_kind kind)
 {
     const char *stays = event_get(a->e, "stays");
 
@@ -165,7 +166,7 @@ static void others_moved(struct apply *a, struct vm *vm, enum job_kind kind)
         struct vm_copied *f = &vm->copy->file[i];
 
         if (kind != JOB_COPY && f->is == COPIED_NOT) {
-            if (names_it(vm, f->from) || (stays != NULL && strcmp(stays, f->from) == 0)) {
+            if (definition_has_path(vm, f->from) || (stays != NULL && strcmp(stays, f->from) == 0)) {
                 f->is = COPIED_LATER; /* QEMU has the file open (D4) */
             } else { /* a backing file merged into the copy, or an unused firmware directory */
                 f->is = COPIED;
@@ -198,7 +199,7 @@ void copy_committed(struct apply *a, struct vm *vm)
     const struct job *j = state_job(a->s, vm->job);
 
     if (a->s->level >= 7 && j != NULL && j->kind == JOB_COPY && vm->copy != NULL && disks_moved(vm)) {
-        others_moved(a, vm, JOB_COPY);
+        mark_other_files_moved(a, vm, JOB_COPY);
     }
 }
 
@@ -219,7 +220,7 @@ static bool is_settled(const struct apply *a, const struct vm *vm)
     return settled != NULL && strcmp(settled, "yes") == 0 && is_committed(a, vm);
 }
 
-static void note_failure(struct apply *a, struct vm *vm, const struct job *j, const char *why)
+static void record_copy_failure(struct apply *a, struct vm *vm, const struct job *j, const char *why)
 {
     struct op *o = state_op(a->s, vm->op);
     char text[TEXT_SIZE];
@@ -239,7 +240,7 @@ static void note_failure(struct apply *a, struct vm *vm, const struct job *j, co
 }
 
 /* Clears the entries of the files that have been deleted (D3). */
-static void forget_waste(struct vm_copy *c)
+static void clear_deleted_files(struct vm_copy *c)
 {
     for (unsigned i = 0; i < c->files; i++) {
         if (c->file[i].is != COPIED_LATER) {
@@ -248,7 +249,7 @@ static void forget_waste(struct vm_copy *c)
     }
 }
 
-static void disks_made(struct state *s, const struct vm *vm, const struct job *j)
+static void mark_targets_prepared(struct state *s, const struct vm *vm, const struct job *j)
 {
     struct op *o = state_op(s, vm->op);
 
@@ -259,7 +260,7 @@ static void disks_made(struct state *s, const struct vm *vm, const struct job *j
 
 /* Whether the agent was killed, so that its child process may still create files. The node's next
  * inventory resolves this (D3). */
-static bool may_go_on(const struct apply *a)
+static bool agent_may_survive(const struct apply *a)
 {
     return a->s->level >= 7 && a->e->num != 0 && a->e->obs == OBS_UNKNOWN;
 }
@@ -294,32 +295,33 @@ bool copy_result(struct apply *a, struct vm *vm, const struct job *j)
                 "the definition that it has there could not be committed");
         }
     }
-    if (j->kind == JOB_DELETE || ((j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) && !may_go_on(a))) {
+    if (j->kind == JOB_DELETE ||
+        ((j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS) && !agent_may_survive(a))) {
         c->agent_on = 0;
     }
     if (j->kind == JOB_DELETE) {
-        away_has_deleted(a, vm);
+        external_files_deleted(a, vm);
     }
     if (why == NULL && j->kind == JOB_COPY && !disks_moved(vm)) { /* the saved state must not switch either */
         why = WORDING(a->s, "the VM's definition was not updated to use the copied disks",
                       "the definition that names the copies was not committed");
     }
     if (why != NULL) {
-        note_failure(a, vm, j, why);
+        record_copy_failure(a, vm, j, why);
         return true;
     }
     c->tries = 0;
     c->error[0] = '\0';
     if (j->kind == JOB_MAKE_DISKS) {
-        disks_made(a->s, vm, j);
+        mark_targets_prepared(a->s, vm, j);
         copy_remember_targets(a, vm);
         return true;
     }
     if (j->kind == JOB_COPY || (j->kind != JOB_DELETE && !c->unsettled && disks_moved(vm))) {
-        note_rate(a, c);
-        others_moved(a, vm, j->kind);
+        record_copy_rate(a, c);
+        mark_other_files_moved(a, vm, j->kind);
     } else if (j->kind == JOB_DELETE) {
-        forget_waste(c);
+        clear_deleted_files(c);
     }
     if (vm->op == 0 || j->kind == JOB_DELETE) {
         copy_tidy(a->s, vm);

@@ -9,7 +9,7 @@
 
 /* Returns the length of the name without the tag of an earlier migration, such as ".m4-123" or
  * ".m4-123-5". */
-static size_t without_tag(const char *name, size_t len)
+static size_t length_without_tag(const char *name, size_t len)
 {
     size_t n = len;
 
@@ -33,10 +33,10 @@ bool copy_name(const char *from, const char *volume, const char *to_volume, cons
 {
     const char *inner = path_is_below(from, volume) ? from + strlen(volume) : strrchr(from, '/');
     const char *name = strrchr(inner, '/') + 1, *dot = strrchr(name, '.');
-    size_t stem = without_tag(name, dot != NULL && dot > name ? (size_t)(dot - name) : strlen(name));
+    size_t stem = length_without_tag(name, dot != NULL && dot > name ? (size_t)(dot - name) : strlen(name));
     int n;
 
-    if (dot != NULL && without_tag(name, strlen(name)) <= stem) {
+    if (dot != NULL && length_without_tag(name, strlen(name)) <= stem) {
         dot = NULL; /* the dot belongs to the tag: the name has no extension */
     }
     memset(out, 0, PATH_SIZE);
@@ -45,7 +45,7 @@ bool copy_name(const char *from, const char *volume, const char *to_volume, cons
     return n > 0 && n < PATH_SIZE;
 }
 
-bool copy_folder(const struct vm *vm, const char *volume, char out[PATH_SIZE])
+bool copy_firmware_dir(const struct vm *vm, const char *volume, char out[PATH_SIZE])
 {
     int n;
 
@@ -74,7 +74,7 @@ void copy_list(const struct vm_copy *c, enum job_kind kind, struct buf *b)
     }
 }
 
-static bool has(const struct vm_copy *c, enum copied is)
+static bool has_file_in_state(const struct vm_copy *c, enum copied is)
 {
     for (unsigned i = 0; i < c->files; i++) {
         if (c->file[i].is == is) {
@@ -86,12 +86,12 @@ static bool has(const struct vm_copy *c, enum copied is)
 
 bool copy_is_done(const struct vm_copy *c)
 {
-    return !has(c, COPIED_NOT);
+    return !has_file_in_state(c, COPIED_NOT);
 }
 
-bool copy_has_later(const struct vm_copy *c)
+bool copy_has_postponed(const struct vm_copy *c)
 {
-    return has(c, COPIED_LATER);
+    return has_file_in_state(c, COPIED_LATER);
 }
 
 const struct vm *copy_shared_with(const struct state *s, const struct vm *vm, const char *path)
@@ -104,7 +104,7 @@ const struct vm *copy_shared_with(const struct state *s, const struct vm *vm, co
     return NULL;
 }
 
-bool copy_names(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
+bool disks_contain_path(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
 {
     for (unsigned i = 0; i < disks; i++) {
         if (strcmp(disk[i], path) == 0 || path_is_below(disk[i], path)) {
@@ -114,7 +114,7 @@ bool copy_names(char (*disk)[PATH_SIZE], unsigned disks, const char *path)
     return false;
 }
 
-bool copy_is_named(const struct state *s, const char *path)
+bool copy_path_is_in_use(const struct state *s, const char *path)
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
@@ -122,15 +122,15 @@ bool copy_is_named(const struct state *s, const char *path)
         if (vm->abroad == ABROAD_GONE) {
             continue; /* the VM runs on an external host, on copies */
         }
-        if (copy_names(vm->disk, vm->disks, path) ||
-            (vm_next_counts(vm) && copy_names(vm->next->disk, vm->next->disks, path))) {
+        if (disks_contain_path(vm->disk, vm->disks, path) ||
+            (vm_next_counts(vm) && disks_contain_path(vm->next->disk, vm->next->disks, path))) {
             return true;
         }
     }
     return false;
 }
 
-bool copy_is_waste(const struct state *s, const char *path)
+bool copy_is_deletable(const struct state *s, const char *path)
 {
     const struct volume *v = vm_volume(s, path);
 
@@ -139,24 +139,24 @@ bool copy_is_waste(const struct state *s, const char *path)
     }
     return (storage_can(v, STORAGE_FILES) || storage_can(v, STORAGE_ACTIVATE) ||
             (s->level >= TARGETS_LEVEL && disk_name_is_generated(path))) &&
-           !copy_is_named(s, path);
+           !copy_path_is_in_use(s, path);
 }
 
-bool copy_uses(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node)
+bool copy_has_files_open(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node)
 {
     const struct vm_copy *c = vm->copy;
 
-    return s->level >= TARGETS_LEVEL && copy_is_on(c, v) &&
-           (c->agent_on == node || (vm_claim(vm, node) != NULL && (c->unsettled || copy_has_later(c))));
+    return s->level >= TARGETS_LEVEL && copy_involves_volume(c, v) &&
+           (c->agent_on == node || (vm_claim(vm, node) != NULL && (c->unsettled || copy_has_postponed(c))));
 }
 
-bool copy_finds_devices(const struct state *s, const struct vm *vm, uint32_t node)
+bool copy_devices_identified(const struct state *s, const struct vm *vm, uint32_t node)
 {
     return vm->claims != 0 || vm_device(s, vm) == NULL ||
            (vm_hosts(vm) & ~vm_hosts_silent(s, vm) & NODE_BIT(node)) != 0;
 }
 
-unsigned copy_waste(const struct state *s, const struct vm *vm, struct buf *b)
+unsigned copy_list_deletable(const struct state *s, const struct vm *vm, struct buf *b)
 {
     unsigned n = 0;
 
@@ -170,7 +170,7 @@ unsigned copy_waste(const struct state *s, const struct vm *vm, struct buf *b)
         if ((f->is == COPIED && vm->copy->keep) || path == NULL) {
             continue;
         }
-        if (copy_is_waste(s, path)) {
+        if (copy_is_deletable(s, path)) {
             put_line(b, path);
             n++;
         }
@@ -178,7 +178,7 @@ unsigned copy_waste(const struct state *s, const struct vm *vm, struct buf *b)
     return n;
 }
 
-bool copy_is_due(const struct state *s, const struct vm *vm)
+bool copy_cleanup_is_due(const struct state *s, const struct vm *vm)
 {
     const struct vm_copy *c = vm->copy;
 
@@ -191,14 +191,14 @@ bool copy_is_due(const struct state *s, const struct vm *vm)
     if (vm->op != 0) {
         return false;
     }
-    if (copy_has_later(c) && vm->claims == 0 && vm->wanted == WANT_STOPPED && vm->saved.tag == 0 &&
+    if (copy_has_postponed(c) && vm->claims == 0 && vm->wanted == WANT_STOPPED && vm->saved.tag == 0 &&
         vm->unseen == 0) {
         return true;
     }
-    return c->agent_on == 0 && copy_waste(s, vm, NULL) > 0;
+    return c->agent_on == 0 && copy_list_deletable(s, vm, NULL) > 0;
 }
 
-static uint64_t lesser(uint64_t a, uint64_t b)
+static uint64_t lower_limit(uint64_t a, uint64_t b)
 {
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
@@ -210,7 +210,7 @@ uint64_t copy_limit(const struct state *s, const struct vm_copy *c)
     for (unsigned i = 0; i < c->files && c->limit == 0; i++) {
         const struct volume *v = vm_volume(s, c->file[i].to);
 
-        limit = v != NULL ? lesser(limit, v->limit) : limit;
+        limit = v != NULL ? lower_limit(limit, v->limit) : limit;
     }
     return c->limit != 0 ? c->limit : limit != 0 ? limit : s->opt.storage_limit;
 }

@@ -26,7 +26,7 @@ bool copy_name(const char *from, const char *volume, const char *to_volume, cons
                char out[PATH_SIZE]);
 /* Builds the path of the VM's firmware directory (domain/firmware.h) on that volume. Returns false if it
  * is too long. */
-bool copy_folder(const struct vm *vm, const char *volume, char out[PATH_SIZE]);
+bool copy_firmware_dir(const struct vm *vm, const char *volume, char out[PATH_SIZE]);
 
 /* Appends the source and target path of each file that a job of this kind handles, one path per line.
  * JOB_MIRROR and JOB_MAKE_DISKS get the files that have not moved yet. JOB_COPY and JOB_MIGRATE also get
@@ -35,30 +35,30 @@ void copy_list(const struct vm_copy *c, enum job_kind kind, struct buf *b);
 /* Whether every file has been copied or postponed. */
 bool copy_is_done(const struct vm_copy *c);
 /* Whether any file is postponed until the VM gets a new QEMU process (COPIED_LATER). */
-bool copy_has_later(const struct vm_copy *c);
+bool copy_has_postponed(const struct vm_copy *c);
 /* Appends the files that JOB_DELETE must delete, one per line, and returns their number. No VM definition
  * in the cluster names these files (D3). b may be NULL. */
-unsigned copy_waste(const struct state *s, const struct vm *vm, struct buf *b);
+unsigned copy_list_deletable(const struct state *s, const struct vm *vm, struct buf *b);
 /* Returns another VM that uses the same file, as a backing file or a shared disk, or NULL. */
 const struct vm *copy_shared_with(const struct state *s, const struct vm *vm, const char *path);
 /* Whether the list of disks contains the path, or a path below it. */
-bool copy_names(char (*disk)[PATH_SIZE], unsigned disks, const char *path);
+bool disks_contain_path(char (*disk)[PATH_SIZE], unsigned disks, const char *path);
 /* Whether any current or pending VM definition contains the path, or a path below it. */
-bool copy_is_named(const struct state *s, const char *path);
+bool copy_path_is_in_use(const struct state *s, const char *path);
 /* Whether the path is unused and may be deleted. This excludes host-local files and disks that an operator
  * created. An operator's logical volume is included, but the agent only deactivates it. */
-bool copy_is_waste(const struct state *s, const char *path);
+bool copy_is_deletable(const struct state *s, const char *path);
 /* Whether the VM's block devices are known to be the right ones on that node, because the VM is running or
  * the node has identified them (D1). */
-bool copy_finds_devices(const struct state *s, const struct vm *vm, uint32_t node);
+bool copy_devices_identified(const struct state *s, const struct vm *vm, uint32_t node);
 /* Whether the VM's files need a job now without an operation: to settle them, delete them, or copy
  * postponed ones. */
-bool copy_is_due(const struct state *s, const struct vm *vm);
+bool copy_cleanup_is_due(const struct state *s, const struct vm *vm);
 /* Whether any source or target of the copy is on the volume. */
-bool copy_is_on(const struct vm_copy *c, const struct volume *v);
+bool copy_involves_volume(const struct vm_copy *c, const struct volume *v);
 /* Whether the VM's QEMU or an agent may have a file of its storage migration open on that volume and node
  * (D5). */
-bool copy_uses(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node);
+bool copy_has_files_open(const struct state *s, const struct vm *vm, const struct volume *v, uint32_t node);
 /* Returns the copy's bandwidth limit in bytes per second, or 0 if it has none. */
 uint64_t copy_limit(const struct state *s, const struct vm_copy *c);
 
@@ -67,7 +67,7 @@ uint64_t copy_limit(const struct state *s, const struct vm_copy *c);
 /* Returns RC_OK, or RC_REFUSED if the volume cannot store files. */
 int volume_takes_files(const struct volume *v, struct err *e);
 /* Whether any source or target of the copy is in an LVM volume group. */
-bool copy_has_group(const struct state *s, const struct vm_copy *c);
+bool copy_uses_lvm(const struct state *s, const struct vm_copy *c);
 /* Whether any target is a block device or network disk, which JOB_MAKE_DISKS must create or check. */
 bool copy_needs_disks(const struct state *s, const struct vm_copy *c);
 /* Whether a job of this kind may modify an LVM volume group (D6). */
@@ -89,6 +89,6 @@ void copy_disk_users(const struct state *s, const struct vm *vm, disk_user_fn *v
 bool copy_target_is_used(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 /* Withdraws the permission to overwrite a partial copy on that target (D12). Returns false if the VM did
  * not have it. */
-bool copy_forget_target(struct vm *vm, const char *path);
+bool copy_revoke_target(struct vm *vm, const char *path);
 
 #endif

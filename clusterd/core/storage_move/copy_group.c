@@ -23,7 +23,7 @@ int volume_takes_files(const struct volume *v, struct err *e)
     return RC_REFUSED;
 }
 
-bool copy_is_on(const struct vm_copy *c, const struct volume *v)
+bool copy_involves_volume(const struct vm_copy *c, const struct volume *v)
 {
     for (unsigned i = 0; c != NULL && i < c->files; i++) {
         if (path_is_below(c->file[i].from, v->path) || path_is_below(c->file[i].to, v->path)) {
@@ -33,10 +33,10 @@ bool copy_is_on(const struct vm_copy *c, const struct volume *v)
     return false;
 }
 
-bool copy_has_group(const struct state *s, const struct vm_copy *c)
+bool copy_uses_lvm(const struct state *s, const struct vm_copy *c)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
-        if (storage_can(s->volume[i], STORAGE_ACTIVATE) && copy_is_on(c, s->volume[i])) {
+        if (storage_can(s->volume[i], STORAGE_ACTIVATE) && copy_involves_volume(c, s->volume[i])) {
             return true;
         }
     }
@@ -65,7 +65,8 @@ const struct volume *copy_same_group(const struct state *s, const struct vm *a, 
     for (unsigned i = 0; a != b && i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
 
-        if (storage_can(v, STORAGE_ACTIVATE) && copy_is_on(a->copy, v) && copy_is_on(b->copy, v)) {
+        if (storage_can(v, STORAGE_ACTIVATE) && copy_involves_volume(a->copy, v) &&
+            copy_involves_volume(b->copy, v)) {
             return v;
         }
     }
@@ -73,7 +74,7 @@ const struct volume *copy_same_group(const struct state *s, const struct vm *a, 
 }
 
 /* Returns the node whose agent may be modifying a volume group for this VM, or 0. */
-static uint32_t changer(const struct state *s, const struct vm *vm)
+static uint32_t node_modifying_group(const struct state *s, const struct vm *vm)
 {
     const struct job *j = state_job(s, vm->job);
 
@@ -84,7 +85,7 @@ bool copy_group_is_busy(const struct state *s, const struct vm *vm, char why[TEX
 {
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *other = s->vm[i];
-        uint32_t node = changer(s, other);
+        uint32_t node = node_modifying_group(s, other);
         const struct volume *v = node != 0 ? copy_same_group(s, vm, other) : NULL;
 
         if (v != NULL) {

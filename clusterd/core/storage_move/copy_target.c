@@ -16,46 +16,46 @@
 
 /* ---- finding the users of each disk ---- */
 
-struct search {
+struct user_search {
     disk_user_fn *visit;
     void *ctx;
     const struct state *s;
     const struct vm_copy *copy; /* may be NULL */
 };
 
-static bool is_near(const struct search *w, const char *file)
+static bool is_on_copy_volume(const struct user_search *w, const char *file)
 {
     const struct volume *v = w->copy != NULL ? vm_volume(w->s, file) : NULL;
 
-    return v != NULL && copy_is_on(w->copy, v);
+    return v != NULL && copy_involves_volume(w->copy, v);
 }
 
-static void found(const struct search *w, const char *path, const char *kind, const char *name)
+static void report_user(const struct user_search *w, const char *path, const char *kind, const char *name)
 {
     char user[NAME_SIZE + 40];
 
-    if (path[0] != '\0' && (disk_is_bare(path) || is_near(w, path))) {
+    if (path[0] != '\0' && (disk_is_device_or_network(path) || is_on_copy_volume(w, path))) {
         (void)snprintf(user, sizeof user, name != NULL ? "%s '%s'" : "%s", kind, name);
         w->visit(w->ctx, path, user);
     }
 }
 
-static void search_vm(const struct search *w, const struct vm *vm, bool with_copy)
+static void search_vm(const struct user_search *w, const struct vm *vm, bool with_copy)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
-        found(w, vm->disk[i], "VM", vm->name);
+        report_user(w, vm->disk[i], "VM", vm->name);
     }
     for (unsigned i = 0; vm->next != NULL && i < vm->next->disks; i++) {
-        found(w, vm->next->disk[i], "the pending definition of VM", vm->name);
+        report_user(w, vm->next->disk[i], "the pending definition of VM", vm->name);
     }
     for (unsigned i = 0; with_copy && vm->copy != NULL && i < vm->copy->files; i++) {
-        found(w, vm->copy->file[i].from, "a storage migration of VM", vm->name);
-        found(w, vm->copy->file[i].to, "a storage migration of VM", vm->name);
+        report_user(w, vm->copy->file[i].from, "a storage migration of VM", vm->name);
+        report_user(w, vm->copy->file[i].to, "a storage migration of VM", vm->name);
     }
 }
 
 /* A parameter may list several devices. */
-static void search_fence_device(const struct search *w, const struct fence_device *f)
+static void search_fence_device(const struct user_search *w, const struct fence_device *f)
 {
     for (unsigned i = 0; i < f->params; i++) {
         for (const char *at = f->param[i].value; (at = strstr(at, "/dev/")) != NULL;) {
@@ -63,7 +63,7 @@ static void search_fence_device(const struct search *w, const struct fence_devic
             char path[PATH_SIZE];
 
             (void)snprintf(path, sizeof path, "%.*s", (int)len, at);
-            found(w, path, "fence device", f->name);
+            report_user(w, path, "fence device", f->name);
             at += len;
         }
     }
@@ -71,18 +71,18 @@ static void search_fence_device(const struct search *w, const struct fence_devic
 
 void copy_disk_users(const struct state *s, const struct vm *vm, disk_user_fn *visit, void *ctx)
 {
-    const struct search w = {visit, ctx, s, vm->copy};
+    const struct user_search w = {visit, ctx, s, vm->copy};
 
     for (unsigned i = 0; i < s->vms; i++) {
         search_vm(&w, s->vm[i], s->vm[i] != vm);
     }
     for (unsigned i = 0; i < s->volumes; i++) {
-        found(&w, s->volume[i]->source, "volume", s->volume[i]->name);
+        report_user(&w, s->volume[i]->source, "volume", s->volume[i]->name);
     }
-    found(&w, s->witness.path, "the quorum witness", NULL);
+    report_user(&w, s->witness.path, "the quorum witness", NULL);
     for (unsigned i = 0; i < s->fences; i++) {
         /* A disk fence device lists the disks that it protects, not uses (D7). */
-        if (!fence_cuts_disks(s, s->fence[i])) {
+        if (!fence_blocks_disks(s, s->fence[i])) {
             search_fence_device(&w, s->fence[i]);
         }
     }
@@ -93,7 +93,7 @@ struct conflict {
     char user[TEXT_SIZE];
 };
 
-static void compare(void *ctx, const char *path, const char *user)
+static void match_conflict(void *ctx, const char *path, const char *user)
 {
     struct conflict *c = ctx;
 
@@ -106,7 +106,7 @@ static bool is_used(const struct state *s, const struct vm *vm, const char *path
 {
     struct conflict c = {.path = path};
 
-    copy_disk_users(s, vm, compare, &c);
+    copy_disk_users(s, vm, match_conflict, &c);
     text_format(why, TEXT_SIZE, "target disk '%.200s' is in use by %.150s (D12)", path, c.user);
     return c.user[0] != '\0';
 }
@@ -144,7 +144,7 @@ int check_not_a_target(struct apply *a, const struct vm *vm, const char *path)
 /* ---- the command ---- */
 
 /* Whether the path is in canonical form. Other spellings could hide that two names are the same disk. */
-static bool is_plain(const char *path, const struct volume *v)
+static bool is_canonical_path(const char *path, const struct volume *v)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._+-:/";
     const char *name = path_is_below(path, v->path) ? path + strlen(v->path) : "/";
@@ -184,7 +184,7 @@ int check_named_target(struct apply *a, const struct vm *vm, const struct volume
     if (!storage_can(v, STORAGE_COPY_INTO)) {
         return check_takes_disks(a, v);
     }
-    if (!is_plain(path, v)) {
+    if (!is_canonical_path(path, v)) {
         (void)reject(a, RC_USAGE, "'%.200s' is not a valid name for a disk of volume '%s'", path, v->name);
         advise(a, "give the part of the disk's name that follows '%.200s/'", v->path);
         return RC_USAGE;
@@ -210,7 +210,7 @@ static uint64_t path_key(const char *path)
     return hash_bytes((struct hash){0, 0}, path, strlen(path)).lo;
 }
 
-bool copy_forget_target(struct vm *vm, const char *path)
+bool copy_revoke_target(struct vm *vm, const char *path)
 {
     uint64_t key = vm->targets > 0 ? path_key(path) : 0;
 
@@ -224,10 +224,10 @@ bool copy_forget_target(struct vm *vm, const char *path)
     return false;
 }
 
-static void remember(struct state *s, struct vm *vm, const char *path, uint64_t id)
+static void remember_target(struct state *s, struct vm *vm, const char *path, uint64_t id)
 {
     for (unsigned i = 0; i < s->vms; i++) {
-        if (copy_forget_target(s->vm[i], path)) {
+        if (copy_revoke_target(s->vm[i], path)) {
             state_touch(s, s->vm[i]);
         }
     }
@@ -246,7 +246,7 @@ void copy_remember_targets(struct apply *a, struct vm *vm)
 
         if (strcmp(a->e->kv[i].key, "checked") == 0 && colon != NULL) {
             (void)snprintf(id, sizeof id, "%.*s", (int)(colon - value), value);
-            remember(a->s, vm, colon + 1, number_of(id, 0));
+            remember_target(a->s, vm, colon + 1, number_of(id, 0));
         }
     }
 }

@@ -24,7 +24,7 @@ void vm_set_running_blocker(struct vm *vm, const char *text)
 int apply_vm_blocker(struct apply *a)
 {
     const struct event *e = a->e;
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
 
     if (vm == NULL) {

@@ -76,7 +76,7 @@ struct vm_next *definition_read(struct apply *a)
             text_copy(d->network[d->networks++], NAME_SIZE, e->kv[i].value);
         }
     }
-    shared_read(e, "", d);
+    shared_disks_parse(e, "", d);
     return d;
 }
 
@@ -121,7 +121,7 @@ int definition_check(struct apply *a, const struct vm_next *d)
 static bool lacks_device(char (*disk)[PATH_SIZE], unsigned disks, char (*of)[PATH_SIZE], unsigned n)
 {
     for (unsigned i = 0; of != NULL && i < n; i++) {
-        if (disk_is_bare(of[i]) && (disk == NULL || !disks_have(disk, disks, of[i]))) {
+        if (disk_is_device_or_network(of[i]) && (disk == NULL || !disks_have(disk, disks, of[i]))) {
             return true;
         }
     }
@@ -154,7 +154,7 @@ void definition_take(struct vm *vm, struct vm_next *d)
 
 /* ---- the pending definition ---- */
 
-static void drop_next(struct vm *vm)
+static void drop_pending(struct vm *vm)
 {
     next_free(vm->next);
     vm->next = NULL;
@@ -179,7 +179,7 @@ static bool is_on_volumes(const struct state *s, char (*disk)[PATH_SIZE], unsign
  * Makes the pending definition current once the VM has no claim and no saved state, so that nothing
  * depends on the old definition.
  */
-static void settle(const struct state *s, struct vm *vm)
+static void apply_pending_if_stopped(const struct state *s, struct vm *vm)
 {
     bool due = given_is_due(vm);
 
@@ -203,19 +203,19 @@ static void settle(const struct state *s, struct vm *vm)
             memset(vm->tied, 0, sizeof vm->tied);
         }
     }
-    drop_next(vm);
+    drop_pending(vm);
 }
 
 /* Revokes the named targets that a touched VM now uses as disks. Such a disk holds more than a partial
  * copy, even after that VM is gone (D12). */
-static void forget_used_targets(struct state *s, struct vm *const *vm, unsigned n, unsigned touched)
+static void revoke_used_targets(struct state *s, struct vm *const *vm, unsigned n, unsigned touched)
 {
     for (unsigned i = 0; i < n; i++) {
         for (unsigned k = 0; k < touched && vm[i]->targets > 0; k++) {
             const struct vm *user = s->touched_all ? s->vm[k] : s->touched[k];
 
             for (unsigned d = 0; d < user->disks; d++) {
-                if (copy_forget_target(vm[i], user->disk[d])) {
+                if (copy_revoke_target(vm[i], user->disk[d])) {
                     state_touch(s, vm[i]);
                 }
             }
@@ -230,7 +230,7 @@ void definitions_settle(struct apply *a)
     for (unsigned i = 0; i < n && a->s->level >= 3; i++) {
         struct vm *vm = a->s->touched_all ? a->s->vm[i] : a->s->touched[i];
 
-        settle(a->s, vm);
+        apply_pending_if_stopped(a->s, vm);
         copy_release_targets(a->s, vm);
     }
     if (a->s->level >= TARGETS_LEVEL && n > 0) {
@@ -238,8 +238,8 @@ void definitions_settle(struct apply *a)
         struct vm *const *with_targets = state_subset(a->s, VMS_TARGETS, &listed);
 
         /* A VM that got its first target from this entry is not listed yet, but it is touched. */
-        forget_used_targets(a->s, a->s->touched_all ? a->s->vm : a->s->touched, n, n);
-        forget_used_targets(a->s, with_targets, listed, n);
+        revoke_used_targets(a->s, a->s->touched_all ? a->s->vm : a->s->touched, n, n);
+        revoke_used_targets(a->s, with_targets, listed, n);
     }
 }
 
@@ -247,12 +247,12 @@ int cmd_vm_edit(struct apply *a)
 {
     const struct event *e = a->e;
     const char *was = event_get(e, "was"), *left = event_get(e, "left");
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     struct vm_settings set;
     struct vm_next *d;
     char hash[33];
 
-    if (vm == NULL || vm_not_busy(a, vm) != 0) {
+    if (vm == NULL || check_vm_not_busy(a, vm) != 0) {
         return a->out->rc;
     }
     if (!definition_is_whole(e) || was == NULL) {
@@ -278,13 +278,13 @@ int cmd_vm_edit(struct apply *a)
     settings_put(vm, &set);
     d->based_on = vm->xml_hash;
     text_copy(d->left, sizeof d->left, left);
-    drop_next(vm);
+    drop_pending(vm);
     if (hash_eq(d->xml_hash, vm->xml_hash)) {
         next_free(d); /* same as the current definition */
         return 0;
     }
     vm->next = d;
-    return vm->claims != 0 && vm_begin(a, vm, OP_UPDATE) == NULL ? a->out->rc : 0;
+    return vm->claims != 0 && vm_begin_op(a, vm, OP_UPDATE) == NULL ? a->out->rc : 0;
 }
 
 void definition_left(struct vm *vm, const char *left)
@@ -302,7 +302,7 @@ void definition_left(struct vm *vm, const char *left)
         definition_take(vm, vm->next);
         vm->next = NULL;
     }
-    drop_next(vm);
+    drop_pending(vm);
 }
 
 /* ---- changes to the running VM ---- */
@@ -312,7 +312,7 @@ void definition_left(struct vm *vm, const char *left)
  * skipped, as a template that every node has. Only a file that was placed there while the VM ran ties the
  * VM to its node.
  */
-static bool counts(const struct state *s, const struct vm *vm, const struct kv *kv)
+static bool is_tracked_disk(const struct state *s, const struct vm *vm, const struct kv *kv)
 {
     bool known = strcmp(kv->key, "disk") == 0;
 
@@ -327,7 +327,7 @@ static bool counts(const struct state *s, const struct vm *vm, const struct kv *
 
 /* Copies memory, CPUs and networks from the VM, for a report that covers only disks. Returns 0 or
  * RC_NO_MEMORY. */
-static int keep_rest(const struct vm *vm, struct vm_next *d)
+static int keep_non_disk_fields(const struct vm *vm, struct vm_next *d)
 {
     char(*network)[NAME_SIZE] = calloc(vm->networks + 1, sizeof *network);
 
@@ -347,7 +347,7 @@ static int keep_rest(const struct vm *vm, struct vm_next *d)
 
 /* Rebases the pending definition on the VM's new definition `now`. If the devices differ, the pending
  * changes are abandoned with an alarm, because they would undo the device changes. */
-static void rebase_next(struct apply *a, struct vm *vm, const struct vm_next *now)
+static void rebase_pending(struct apply *a, struct vm *vm, const struct vm_next *now)
 {
     struct vm_next *next = vm->next;
     char left[TEXT_SIZE];
@@ -375,19 +375,19 @@ static void rebase_next(struct apply *a, struct vm *vm, const struct vm_next *no
 }
 
 /* Fills d's disks from the event. */
-static void take_disks(struct apply *a, const struct vm *vm, struct vm_next *d)
+static void read_disks(struct apply *a, const struct vm *vm, struct vm_next *d)
 {
     d->disks = 0;
     for (unsigned i = 0; i < a->e->kvs && d->disks < DISKS_MAX; i++) {
-        if (counts(a->s, vm, &a->e->kv[i])) {
+        if (is_tracked_disk(a->s, vm, &a->e->kv[i])) {
             text_copy(d->disk[d->disks++], PATH_SIZE, a->e->kv[i].value);
         }
     }
-    shared_read(a->e, "", d);
+    shared_disks_parse(a->e, "", d);
 }
 
 /* Whether the event refers to the VM's current pending definition. */
-static bool is_of_next(const struct event *e, const struct vm *vm)
+static bool refers_to_pending(const struct event *e, const struct vm *vm)
 {
     const char *next = event_get(e, "next");
     char hash[33];
@@ -401,9 +401,9 @@ static bool is_of_next(const struct event *e, const struct vm *vm)
 
 /* Replaces the pending definition with one that includes the changes to the running VM. It is valid once
  * the definition that it is based on is current (S6). */
-static int follow_next(struct apply *a, struct vm *vm)
+static int update_pending_from_report(struct apply *a, struct vm *vm)
 {
-    struct vm_next *d = is_of_next(a->e, vm) ? definition_read(a) : NULL;
+    struct vm_next *d = refers_to_pending(a->e, vm) ? definition_read(a) : NULL;
 
     if (d == NULL) {
         return a->out->rc != 0 ? a->out->rc
@@ -412,15 +412,15 @@ static int follow_next(struct apply *a, struct vm *vm)
                                         "because those changes are no longer the pending ones",
                                         vm->name);
     }
-    take_disks(a, vm, d);
+    read_disks(a, vm, d);
     d->based_on = (struct hash){.hi = a->e->num, .lo = a->e->id};
     text_copy(d->left, sizeof d->left, event_get(a->e, "left"));
-    drop_next(vm);
+    drop_pending(vm);
     vm->next = d;
     return 0;
 }
 
-static int follow(struct apply *a, struct vm *vm, bool whole)
+static int update_from_running_vm(struct apply *a, struct vm *vm, bool whole)
 {
     const struct event *e = a->e;
     struct vm_next *d = definition_read(a);
@@ -428,16 +428,16 @@ static int follow(struct apply *a, struct vm *vm, bool whole)
     if (d == NULL) {
         return a->out->rc;
     }
-    if (!whole && keep_rest(vm, d) != 0) {
+    if (!whole && keep_non_disk_fields(vm, d) != 0) {
         next_free(d);
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
-    take_disks(a, vm, d);
+    read_disks(a, vm, d);
     vm->disk_only_on = is_on_volumes(a->s, d->disk, d->disks) ? 0 : e->node;
-    if (is_of_next(e, vm)) {
-        drop_next(vm); /* the running VM already has the pending changes */
+    if (refers_to_pending(e, vm)) {
+        drop_pending(vm); /* the running VM already has the pending changes */
     }
-    rebase_next(a, vm, d);
+    rebase_pending(a, vm, d);
     if (whole) {
         given_compare(a, vm, d);
     } else {
@@ -451,7 +451,7 @@ static int follow(struct apply *a, struct vm *vm, bool whole)
 }
 
 /* Whether the report comes from the job that copied the stopped VM's files (D2). */
-static bool is_copied(const struct apply *a, const struct vm *vm)
+static bool is_from_offline_copy(const struct apply *a, const struct vm *vm)
 {
     const struct job *j = vm->job != 0 ? state_job(a->s, vm->job) : NULL;
 
@@ -468,7 +468,7 @@ static bool is_copied(const struct apply *a, const struct vm *vm)
 int apply_vm_disks(struct apply *a)
 {
     const struct event *e = a->e;
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
     bool whole = a->s->level >= 3 && event_get_u64(e, "memory_mib", 0) != 0;
 
@@ -479,7 +479,7 @@ int apply_vm_disks(struct apply *a)
         return reject(a, RC_BAD_INPUT, "the definition of VM '%s' is incomplete", e->subject);
     }
     if (e->node != e->origin ||
-        (!is_copied(a, vm) &&
+        (!is_from_offline_copy(a, vm) &&
          (c == NULL || c->index > e->index || (c->obs != OBS_RUNNING && (c->half || vm->claims > 1))))) {
         return reject(a, RC_REFUSED,
                       "VM '%s' is not known to be running on node %u, so that node's report of a changed VM "
@@ -487,9 +487,9 @@ int apply_vm_disks(struct apply *a)
                       vm->name, e->node);
     }
     if (whole && event_get(e, "left") != NULL) {
-        return follow_next(a, vm);
+        return update_pending_from_report(a, vm);
     }
-    if (follow(a, vm, whole) != 0 || images_follow(a, vm) != 0) {
+    if (update_from_running_vm(a, vm, whole) != 0 || images_sync_with_definition(a, vm) != 0) {
         return a->out->rc;
     }
     copy_committed(a, vm);
@@ -504,7 +504,7 @@ int apply_vm_disks(struct apply *a)
                         "the volume cannot be removed, because a disk of VM '%s' has just been moved to it",
                         "a disk of VM '%s' has moved to it"),
                 vm->name);
-            volume_keep(a, state_volume(a->s, v->name), why);
+            volume_fail_removal(a, state_volume(a->s, v->name), why);
         }
     }
     return 0;

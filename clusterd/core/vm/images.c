@@ -46,7 +46,7 @@ static bool may_seal(const struct apply *a, const struct vm *vm)
 int apply_vm_images(struct apply *a)
 {
     const struct event *e = a->e;
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     const struct claim *c = vm != NULL ? vm_claim(vm, e->node) : NULL;
     bool sealed = e->num != 0;
     struct image_entry lost;
@@ -133,7 +133,7 @@ void images_free_removed(struct state *s)
 
 /* A file that the VM no longer uses, as after a block commit, becomes IMAGE_KNOWN, so that it is not
  * mistaken for a newer overlay (D10). */
-int images_follow(struct apply *a, struct vm *vm)
+int images_sync_with_definition(struct apply *a, struct vm *vm)
 {
     const char *at = vm->images.record;
     struct image_entry entry;
@@ -232,7 +232,7 @@ static bool is_backed_by(const struct vm *other, const struct vm *vm)
 
 /* Whether a disk of the VM is in the same directory as this file or, with any_directory, on the same
  * volume. */
-static bool is_near(const struct state *s, const struct vm *vm, const char *path, bool any_directory)
+static bool has_disk_nearby(const struct state *s, const struct vm *vm, const char *path, bool any_directory)
 {
     const char *slash = strrchr(path, '/');
 
@@ -261,9 +261,9 @@ void images_list_others(const struct state *s, const struct vm *vm, uint32_t nod
                 continue;
             }
             if (clone || (other->claims == 0 &&
-                          (thorough || (!other->images.learned && is_near(s, vm, path, true))))) {
+                          (thorough || (!other->images.learned && has_disk_nearby(s, vm, path, true))))) {
                 image_list_add_path(out, IMAGE_OTHER, path);
-            } else if (is_near(s, vm, path, false)) {
+            } else if (has_disk_nearby(s, vm, path, false)) {
                 image_list_add_path(out, IMAGE_SKIP, path);
             }
         }
@@ -272,7 +272,7 @@ void images_list_others(const struct state *s, const struct vm *vm, uint32_t nod
 
 /* ---- the last copy of a deleted image (D11) ---- */
 
-bool vm_is_last_copy(const struct state *s, const struct vm *vm, struct image_entry *lost)
+bool vm_holds_last_copy(const struct state *s, const struct vm *vm, struct image_entry *lost)
 {
     const struct claim *c = vm->images.lost_on != 0 ? vm_claim(vm, vm->images.lost_on) : NULL;
     const struct volume *v;
@@ -288,12 +288,12 @@ bool vm_is_last_copy(const struct state *s, const struct vm *vm, struct image_en
     return v == NULL || (v->dead & NODE_BIT(c->node)) == 0;
 }
 
-bool last_copy_say(const struct state *s, const struct vm *vm, char why[TEXT_SIZE], char hint[TEXT_SIZE])
+bool last_copy_describe(const struct state *s, const struct vm *vm, char why[TEXT_SIZE], char hint[TEXT_SIZE])
 {
     struct image_entry lost;
     const struct volume *v;
 
-    if (!vm_is_last_copy(s, vm, &lost)) {
+    if (!vm_holds_last_copy(s, vm, &lost)) {
         return false;
     }
     v = vm_volume(s, lost.path);
@@ -310,7 +310,7 @@ int last_copy_check(struct apply *a, const struct vm *vm)
 {
     char why[TEXT_SIZE], hint[TEXT_SIZE];
 
-    if (!last_copy_say(a->s, vm, why, hint)) {
+    if (!last_copy_describe(a->s, vm, why, hint)) {
         return 0;
     }
     (void)reject(a, RC_REFUSED, "%s", why);
@@ -319,9 +319,9 @@ int last_copy_check(struct apply *a, const struct vm *vm)
 }
 
 /* Whether the operation terminates the VM's QEMU process without an operator's --force. */
-static bool ends_qemu(const struct op *o)
+static bool op_terminates_qemu(const struct op *o)
 {
-    return o->kind == OP_STOP ? (o->flags & EVF_FORCE) == 0 || op_own_choice(o)
+    return o->kind == OP_STOP ? (o->flags & EVF_FORCE) == 0 || op_is_automatic(o)
                               : o->kind == OP_SAVE || op_row(o->kind)->moves;
 }
 
@@ -332,7 +332,7 @@ bool images_job_is_guarded(const struct state *s, const struct vm *vm, enum job_
     if (kind != JOB_STOP && kind != JOB_SAVE && kind != JOB_MIGRATE) {
         return false;
     }
-    if (o == NULL || !(ends_qemu(o) || o->kind == OP_STORAGE)) {
+    if (o == NULL || !(op_terminates_qemu(o) || o->kind == OP_STORAGE)) {
         return false;
     }
     if (vm->claims == 0 || vm->claim[0].node != node || vm->claim[0].half) {
@@ -353,10 +353,10 @@ bool decide_last_copy(struct decide *d, const struct vm *vm, const struct op *o)
 {
     char why[TEXT_SIZE], hint[TEXT_SIZE];
 
-    if (!last_copy_say(d->s, vm, why, hint)) {
+    if (!last_copy_describe(d->s, vm, why, hint)) {
         return false;
     }
-    if (o != NULL && ends_qemu(o) && vm->claims == 1) {
+    if (o != NULL && op_terminates_qemu(o) && vm->claims == 1) {
         decide_op_end(d, o, OPS_FAILED, why);
         return true;
     }
@@ -385,7 +385,7 @@ void images_job_begins(const struct apply *a, struct vm *vm, enum job_kind kind)
 /* Records whether the agent refused a launch because of an image (D10). An operator's start then fails,
  * and this returns true. An automatic start is retried as usual, so the VM starts as soon as the right
  * file is back. */
-static bool launch_ended(struct apply *a, struct vm *vm, struct op *o)
+static bool handle_launch_result(struct apply *a, struct vm *vm, struct op *o)
 {
     const char *begun = event_get(a->e, "begun"), *why = a->e->text != NULL ? a->e->text : "";
     bool untouched = a->e->num != 0 && begun != NULL && strcmp(begun, "no") == 0;
@@ -416,14 +416,14 @@ bool images_job_ended(struct apply *a, struct vm *vm, const struct job *j)
         return false;
     }
     if (is_launch(j->kind)) {
-        return launch_ended(a, vm, o);
+        return handle_launch_result(a, vm, o);
     }
     if (a->e->num == 0 || o == NULL || !images_job_is_guarded(a->s, vm, j->kind, j->node) ||
-        vm->claims != 1 || !last_copy_say(a->s, vm, why, hint)) {
+        vm->claims != 1 || !last_copy_describe(a->s, vm, why, hint)) {
         return false;
     }
     if (!o->recovery && o->parent == 0 && !op_row(o->kind)->moves) {
-        vm_should_run(vm); /* as if the command had been refused */
+        vm_set_wanted_running(vm); /* as if the command had been refused */
     }
     op_finish(a, o, OPS_FAILED, why);
     return true;

@@ -31,7 +31,7 @@ void images_removed(struct state *s, struct vm *vm);
 const struct removed_vm *images_of_removed(const struct state *s, const char *uuid);
 /* Updates the record after the VM's definition has switched to other disk files. Returns 0, or rejects the
  * event. */
-int images_follow(struct apply *a, struct vm *vm);
+int images_sync_with_definition(struct apply *a, struct vm *vm);
 /* Drops the recorded images on a restored volume that an operator has accepted (D9), except those of
  * running VMs. */
 void images_accept_volume(struct state *s, const struct volume *v);
@@ -63,10 +63,11 @@ void images_list_others(const struct state *s, const struct vm *vm, uint32_t nod
 
 /* Whether only the VM's QEMU still has the data of an image. *lost receives the first such image; `lost`
  * may be NULL. */
-bool vm_is_last_copy(const struct state *s, const struct vm *vm, struct image_entry *lost);
+bool vm_holds_last_copy(const struct state *s, const struct vm *vm, struct image_entry *lost);
 /* If the VM holds the last copy of an image, writes why it must keep running and how to rescue the data,
  * and returns true. */
-bool last_copy_say(const struct state *s, const struct vm *vm, char why[TEXT_SIZE], char hint[TEXT_SIZE]);
+bool last_copy_describe(const struct state *s, const struct vm *vm, char why[TEXT_SIZE],
+                        char hint[TEXT_SIZE]);
 /* Rejects an operator's command that would stop a VM which holds the last copy of an image. */
 int last_copy_check(struct apply *a, const struct vm *vm);
 /* Fails an operation that would stop such a VM, and prevents a new one. Returns true if the caller must

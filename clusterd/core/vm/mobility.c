@@ -59,7 +59,7 @@ static void stop_half(struct decide *d, const struct vm *vm, const struct claim 
         return;
     }
     e = decide_emit_job(d, vm, JOB_STOP, c->node,
-                        vm_is_cut_off(d->s, vm, c->node)
+                        vm_is_disk_fenced(d->s, vm, c->node)
                             ? "this instance of the VM must not continue: fencing blocked its node's disk "
                               "access, and the disks may have changed since then (D7)"
                             : why);
@@ -233,7 +233,7 @@ static bool is_clear(struct decide *d, const struct vm *vm)
         settle(d, vm);
         return false;
     }
-    if (!decide_ready(d, c->node) && vm_is_cut_off(d->s, vm, c->node)) {
+    if (!decide_ready(d, c->node) && vm_is_disk_fenced(d->s, vm, c->node)) {
         decide_note(d,
                     "fencing has blocked node '%s' from accessing the VM's disks; waiting for that node to "
                     "stop the VM (D7)",
@@ -311,7 +311,7 @@ static void recover(struct decide *d, const struct vm *vm)
     if (vm_waits_for_site(vm, why)) {
         decide_note(d, "%s", why);
         if (vm->replica->health == REPLICA_FAILED) { /* else its site answers in a moment */
-            decide_down(d, vm, why);
+            decide_vm_down_alert(d, vm, why);
         }
     } else if (vm->set.priority == PRIO_NONE && !vm_is_saved(vm)) {
         decide_note(d, "priority=none: the VM is never restarted automatically");
@@ -325,7 +325,7 @@ static void recover(struct decide *d, const struct vm *vm)
                     "%u nodes in a row went down while starting the VM; fix the cause, then run: clusterctl "
                     "vm start %s",
                     vm->nodes_lost_in_start, vm->name);
-        decide_down(d, vm, "several nodes in a row went down while starting the VM");
+        decide_vm_down_alert(d, vm, "several nodes in a row went down while starting the VM");
     } else if (!vm_is_saved(vm) && decide_paused(d)) {
         return;
     } else if (vm->wait) {
@@ -342,7 +342,7 @@ static void recover(struct decide *d, const struct vm *vm)
         if (node == 0) {
             decide_note(d, "%s", why);
             if (!soon) {
-                decide_down(d, vm, why);
+                decide_vm_down_alert(d, vm, why);
             }
         } else if (vm->saved.tag != 0 && vm->saved.consumed) {
             decide_emit_vm(d, vm, EV_VOID,
@@ -391,7 +391,7 @@ static void without_op(struct decide *d, const struct vm *vm)
 {
     const struct claim *c = &vm->claim[0];
     const struct op *o = decide_node_op(d, vm->claims ? c->node : vm->owner, OP_DRAIN);
-    bool off = o != NULL && drain_gives_up(d, vm, o);
+    bool off = o != NULL && drain_vm_starts_nowhere(d, vm, o);
 
     if ((o == NULL || (o->flags & EVF_LOSS) != 0) && decide_loss(d, vm)) {
         return;
@@ -411,7 +411,7 @@ static void without_op(struct decide *d, const struct vm *vm)
     }
     o = vm->home != 0 && vm->home != vm->owner ? decide_node_op(d, vm->home, OP_RESUME) : NULL;
     if (o != NULL && !vm->wait && (vm->claims != 0 || !vm_comes_back(vm))) { /* else it is started first */
-        go_home(d, vm, o);
+        failback_vm(d, vm, o);
         return;
     }
     if (vm->claims == 0) {
@@ -471,7 +471,7 @@ static bool op_needs_place(const struct decide *d, const struct vm *vm, const st
     if (off && ((o->kind == OP_START && !vm->saved.consumed) || (o->kind == OP_QUICK && vm_is_saved(vm)))) {
         p->tried = o->tried;
     } else if (op_row(o->kind)->moves && o->tries == 0 && vm->saved.tag == 0 && settled_on(d, vm, o->from) &&
-               !op_to_there_only(d->s, o)) {
+               !op_has_fixed_target(d->s, o)) {
         p->avoid = NODE_BIT(o->from);
     } else {
         return false;
@@ -502,12 +502,12 @@ static bool idle_needs_place(const struct decide *d, const struct vm *vm, struct
         enum op_kind kind = drain_kind(d, vm, drain);
 
         p->avoid = NODE_BIT(node);
-        p->tried = drain_tried(d, vm, drain);
+        p->tried = drain_failed_targets(d, vm, drain);
         return op_row(kind)->moves;
     }
     p->prefer = vm->home;
     p->only = vm->home ? NODE_BIT(vm->home) : 0;
-    return resume != NULL && !stays_from_home(d, vm);
+    return resume != NULL && !failback_skips_vm(d, vm);
 }
 
 bool decide_needs_place(const struct decide *d, const struct vm *vm, struct place *p)
@@ -567,7 +567,7 @@ static void go_without(struct decide *d, const struct vm *vm, const struct op *o
     } else if (o != NULL) {
         decide_op_end(d, o, o->cancel ? OPS_CANCELLED : OPS_FAILED, o->error[0] != '\0' ? o->error : why);
     } else {
-        drain_torn(d, vm);
+        drain_stop_ambiguous_vm(d, vm);
     }
     decide_note(d, "%s", why);
 }
@@ -609,13 +609,13 @@ void decide_vm(struct decide *d, const struct vm *vm)
         go_without(d, vm, o, unheard);
         return;
     }
-    if (!is_clear(d, vm) || awaits_volume(d, vm, o) || storage_settles(d, vm) ||
-        (o == NULL && storage_clears_up(d, vm))) {
+    if (!is_clear(d, vm) || awaits_volume(d, vm, o) || storage_decide_settle(d, vm) ||
+        (o == NULL && storage_decide_cleanup(d, vm))) {
         return;
     }
     if (o != NULL) {
         decide_vm_op(d, vm, o);
-    } else if (!decide_away(d, vm) && !is_abroad(d, vm)) {
+    } else if (!decide_external_query(d, vm) && !is_abroad(d, vm)) {
         without_op(d, vm);
     }
 }

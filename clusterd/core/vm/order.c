@@ -17,7 +17,7 @@
 
 /* ---- the setting start_after ---- */
 
-static bool names(const struct vm *vm, const char *name)
+static bool depends_on(const struct vm *vm, const char *name)
 {
     const char *at = vm->set.start_after;
     char other[NAME_SIZE];
@@ -31,7 +31,7 @@ static bool names(const struct vm *vm, const char *name)
 }
 
 /* The current path of a depth-first search along start_after dependencies. */
-struct way {
+struct dependency_path {
     const char *goal;
     struct vm *vm[CHAIN_MAX + 1];
     unsigned n;
@@ -40,7 +40,7 @@ struct way {
 
 /* Whether the dependencies in `list` lead to w->goal, which is a cycle, or form a chain longer than
  * CHAIN_MAX. */
-static bool leads_back(const struct state *s, struct way *w, const char *list)
+static bool has_cycle_or_long_chain(const struct state *s, struct dependency_path *w, const char *list)
 {
     char name[NAME_SIZE];
 
@@ -51,7 +51,8 @@ static bool leads_back(const struct state *s, struct way *w, const char *list)
             continue;
         }
         w->vm[w->n++] = vm;
-        if (strcmp(name, w->goal) == 0 || w->n > CHAIN_MAX || leads_back(s, w, vm->set.start_after)) {
+        if (strcmp(name, w->goal) == 0 || w->n > CHAIN_MAX ||
+            has_cycle_or_long_chain(s, w, vm->set.start_after)) {
             return true;
         }
         w->n--;
@@ -60,7 +61,7 @@ static bool leads_back(const struct state *s, struct way *w, const char *list)
     return false;
 }
 
-static void say_way(const struct way *w, char *out, size_t size)
+static void format_path(const struct dependency_path *w, char *out, size_t size)
 {
     size_t len = 0;
 
@@ -71,7 +72,7 @@ static void say_way(const struct way *w, char *out, size_t size)
 
 int order_check(struct apply *a, const char *vm, const char *list)
 {
-    struct way w = {.goal = vm, .mark = a->index};
+    struct dependency_path w = {.goal = vm, .mark = a->index};
     char name[NAME_SIZE], text[sizeof a->out->err.msg];
 
     for (const char *at = list; list_next(&at, name);) {
@@ -81,8 +82,8 @@ int order_check(struct apply *a, const char *vm, const char *list)
             return a->out->rc;
         }
     }
-    if (leads_back(a->s, &w, list)) {
-        say_way(&w, text, sizeof text);
+    if (has_cycle_or_long_chain(a->s, &w, list)) {
+        format_path(&w, text, sizeof text);
         (void)reject(a, RC_REFUSED,
                      w.n > CHAIN_MAX ? "start_after: the chain of dependencies is too long: %s%s"
                                      : "start_after: circular dependency: %s%s",
@@ -100,7 +101,7 @@ void order_forget(struct state *s, const char *name)
         const char *at = vm->set.start_after;
         char kept[OPTION_TEXT_SIZE] = "", other[NAME_SIZE];
 
-        if (!names(vm, name)) {
+        if (!depends_on(vm, name)) {
             continue;
         }
         while (list_next(&at, other)) {
@@ -134,7 +135,7 @@ static bool is_up(const struct state *s, const struct vm *vm)
 }
 
 /* Whether the VM is running or expected to start, judging only by the state. */
-static bool is_coming(const struct state *s, const struct vm *vm)
+static bool is_expected_to_run(const struct state *s, const struct vm *vm)
 {
     const struct op *o = state_op(s, vm->op);
 
@@ -146,7 +147,7 @@ static bool is_coming(const struct state *s, const struct vm *vm)
 }
 
 /* Whether start_after applies to the VM now: it needs a cold start, and its wait has not timed out. */
-static bool has_order(const struct state *s, const struct vm *vm)
+static bool start_after_applies(const struct state *s, const struct vm *vm)
 {
     const struct op *o;
 
@@ -162,18 +163,18 @@ const struct vm *order_waits_for(const struct state *s, const struct decide *d, 
     const char *at = vm->set.start_after;
     char name[NAME_SIZE];
 
-    while (has_order(s, vm) && list_next(&at, name)) {
+    while (start_after_applies(s, vm) && list_next(&at, name)) {
         const struct vm *first = state_vm(s, name);
 
-        if (first != NULL && !is_up(s, first) && is_coming(s, first) &&
-            (d == NULL || (!starts_nowhere(d, first) && vm_unheard(d, first) == 0))) {
+        if (first != NULL && !is_up(s, first) && is_expected_to_run(s, first) &&
+            (d == NULL || (!vm_cannot_start_now(d, first) && vm_unheard(d, first) == 0))) {
             return first;
         }
     }
     return NULL;
 }
 
-void order_say_without(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
+void order_remark_not_waiting(const struct state *s, const struct vm *vm, char why[TEXT_SIZE])
 {
     const char *at = vm->set.start_after;
     char name[NAME_SIZE], text[TEXT_SIZE];
@@ -199,7 +200,7 @@ uint32_t order_priority(const struct vm *vm)
 }
 
 /* Gives the VM's dependencies, recursively, at least the priority of VM `by`. With `by` NULL, undoes that. */
-static void lift(const struct state *s, const struct vm *vm, const struct vm *by)
+static void raise_dependency_priority(const struct state *s, const struct vm *vm, const struct vm *by)
 {
     const char *at = vm->set.start_after;
     char name[NAME_SIZE];
@@ -208,33 +209,33 @@ static void lift(const struct state *s, const struct vm *vm, const struct vm *by
         struct vm *first = state_vm(s, name);
 
         if (first != NULL && (by == NULL ? first->ahead_of != NULL
-                                         : first->claims == 0 && is_coming(s, first) &&
+                                         : first->claims == 0 && is_expected_to_run(s, first) &&
                                                order_priority(first) < by->set.priority)) {
             first->ahead_of = by;
-            lift(s, first, by);
+            raise_dependency_priority(s, first, by);
         }
     }
 }
 
-void order_lift(const struct state *s, struct vm *const *vm, unsigned n)
+void order_inherit_priorities(const struct state *s, struct vm *const *vm, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
-        if (has_order(s, vm[i]) && is_coming(s, vm[i])) {
-            lift(s, vm[i], vm[i]);
+        if (start_after_applies(s, vm[i]) && is_expected_to_run(s, vm[i])) {
+            raise_dependency_priority(s, vm[i], vm[i]);
         }
     }
 }
 
-void order_lift_end(const struct state *s, struct vm *const *vm, unsigned n)
+void order_reset_priorities(const struct state *s, struct vm *const *vm, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
         if (vm[i]->set.start_after[0] != '\0') {
-            lift(s, vm[i], NULL);
+            raise_dependency_priority(s, vm[i], NULL);
         }
     }
 }
 
-void order_say_ahead(const struct vm *vm, char why[TEXT_SIZE])
+void order_remark_priority(const struct vm *vm, char why[TEXT_SIZE])
 {
     char text[TEXT_SIZE];
 
@@ -256,7 +257,7 @@ const struct vm *order_stops_first(const struct decide *d, const struct vm *vm, 
     for (unsigned i = 0; i < n; i++) {
         const struct op *o = state_op(d->s, on[i]->op);
 
-        if (names(on[i], vm->name) && vm_claim(on[i], drain->node) != NULL &&
+        if (depends_on(on[i], vm->name) && vm_claim(on[i], drain->node) != NULL &&
             (o != NULL ? o->kind == OP_STOP : drain_kind(d, on[i], drain) == OP_STOP)) {
             return on[i];
         }
@@ -279,7 +280,7 @@ int deadline_order(struct apply *a)
 /* ---- start limits per volume ---- */
 
 /* Returns the volume of this disk, or NULL if an earlier disk of the VM is on the same volume. */
-static const struct volume *volume_of(const struct state *s, const struct vm *vm, unsigned disk)
+static const struct volume *distinct_volume_of(const struct state *s, const struct vm *vm, unsigned disk)
 {
     const struct volume *v = vm_volume(s, vm->disk[disk]);
 
@@ -291,7 +292,7 @@ static const struct volume *volume_of(const struct state *s, const struct vm *vm
 
 /* Counts the running start jobs on the volume. They carry over into the next window, so slow storage
  * delays later starts automatically. */
-static uint32_t in_flight(const struct state *s, const struct volume *v)
+static uint32_t count_running_starts(const struct state *s, const struct volume *v)
 {
     uint32_t n = 0;
 
@@ -299,29 +300,30 @@ static uint32_t in_flight(const struct state *s, const struct volume *v)
         const struct vm *vm = s->job[i].kind == JOB_START ? state_vm(s, s->job[i].subject) : NULL;
 
         for (unsigned k = 0; vm != NULL && k < vm->disks; k++) {
-            n += volume_of(s, vm, k) == v;
+            n += distinct_volume_of(s, vm, k) == v;
         }
     }
     return n;
 }
 
 /* Returns starts_per_volume, or 0 for no limit. Levels below 6 do not count starts (A13). */
-static uint32_t most_starts(const struct state *s)
+static uint32_t configured_start_limit(const struct state *s)
 {
     return s->level >= 6 ? s->opt.starts_per_volume : 0;
 }
 
-uint32_t order_most_starts(const struct state *s, const struct volume *v)
+uint32_t order_start_limit(const struct state *s, const struct volume *v)
 {
-    uint32_t most = most_starts(s), throttled = s->opt.start_latency_ms != 0 ? most >> v->slow : most;
+    uint32_t most = configured_start_limit(s),
+             throttled = s->opt.start_latency_ms != 0 ? most >> v->slow : most;
 
     return most != 0 && throttled == 0 ? 1 : throttled;
 }
 
 /* Changes v->slow by one step at most, and with hysteresis, so that a single slow write has little effect. */
-uint32_t order_slow_after(const struct state *s, const struct volume *v, uint64_t latency_ms)
+uint32_t order_next_throttle(const struct state *s, const struct volume *v, uint64_t latency_ms)
 {
-    uint32_t limit_ms = s->level >= 7 && most_starts(s) != 0 ? s->opt.start_latency_ms : 0;
+    uint32_t limit_ms = s->level >= 7 && configured_start_limit(s) != 0 ? s->opt.start_latency_ms : 0;
 
     if (limit_ms != 0 && latency_ms > limit_ms) {
         return v->slow + (v->slow < VOLUME_SLOW_MAX);
@@ -339,15 +341,15 @@ static int64_t window_left(const struct state *s, const struct volume *v)
 /* Begins a new window for counting starts at this entry. */
 static void window_begin(struct apply *a, struct volume *v)
 {
-    v->starts = in_flight(a->s, v);
+    v->starts = count_running_starts(a->s, v);
     v->starts_since = a->index;
     v->starts_ms = a->s->time_ms;
 }
 
-void order_started(struct apply *a, const struct vm *vm)
+void order_count_start(struct apply *a, const struct vm *vm)
 {
     for (unsigned i = 0; a->s->level >= 6 && i < vm->disks; i++) {
-        struct volume *v = (struct volume *)(uintptr_t)volume_of(a->s, vm, i);
+        struct volume *v = (struct volume *)(uintptr_t)distinct_volume_of(a->s, vm, i);
 
         if (v != NULL && window_left(a->s, v) == 0) {
             window_begin(a, v);
@@ -358,10 +360,10 @@ void order_started(struct apply *a, const struct vm *vm)
     }
 }
 
-void order_unstarted(struct apply *a, const struct vm *vm, const struct job *j)
+void order_uncount_start(struct apply *a, const struct vm *vm, const struct job *j)
 {
     for (unsigned i = 0; j->kind == JOB_START && vm->claims == 0 && i < vm->disks; i++) {
-        struct volume *v = (struct volume *)(uintptr_t)volume_of(a->s, vm, i);
+        struct volume *v = (struct volume *)(uintptr_t)distinct_volume_of(a->s, vm, i);
 
         if (v != NULL && v->starts > 0 && v->starts_since <= j->id) {
             v->starts--;
@@ -369,9 +371,9 @@ void order_unstarted(struct apply *a, const struct vm *vm, const struct job *j)
     }
 }
 
-uint32_t order_full_ms(const struct state *s, const struct volume *v)
+uint32_t order_volume_wait_ms(const struct state *s, const struct volume *v)
 {
-    uint32_t max = order_most_starts(s, v);
+    uint32_t max = order_start_limit(s, v);
 
     return max != 0 && v->starts >= max ? (uint32_t)window_left(s, v) : 0;
 }
@@ -389,20 +391,20 @@ int deadline_boot(struct apply *a)
     return reject(a, RC_REFUSED, "the timer is obsolete, because no VM is waiting to start from the volume");
 }
 
-void order_count(const struct state *s)
+void order_count_booting(const struct state *s)
 {
-    for (unsigned i = 0; i < s->volumes && most_starts(s) != 0; i++) {
+    for (unsigned i = 0; i < s->volumes && configured_start_limit(s) != 0; i++) {
         s->volume[i]->booting =
-            window_left(s, s->volume[i]) > 0 ? s->volume[i]->starts : in_flight(s, s->volume[i]);
+            window_left(s, s->volume[i]) > 0 ? s->volume[i]->starts : count_running_starts(s, s->volume[i]);
     }
 }
 
 static const struct volume *full_volume(const struct state *s, const struct vm *vm)
 {
-    for (unsigned i = 0; most_starts(s) != 0 && !vm_is_saved(vm) && i < vm->disks; i++) {
+    for (unsigned i = 0; configured_start_limit(s) != 0 && !vm_is_saved(vm) && i < vm->disks; i++) {
         const struct volume *v = vm_volume(s, vm->disk[i]);
 
-        if (v != NULL && v->booting >= order_most_starts(s, v)) {
+        if (v != NULL && v->booting >= order_start_limit(s, v)) {
             return v;
         }
     }
@@ -411,15 +413,15 @@ static const struct volume *full_volume(const struct state *s, const struct vm *
 
 /* ---- decisions ---- */
 
-bool order_lets(const struct decide *d, const struct vm *vm)
+bool order_allows_start(const struct decide *d, const struct vm *vm)
 {
     return full_volume(d->s, vm) == NULL && order_waits_for(d->s, d, vm) == NULL;
 }
 
-void order_take(const struct decide *d, const struct vm *vm)
+void order_reserve_start(const struct decide *d, const struct vm *vm)
 {
     for (unsigned i = 0; d->out != NULL && !vm_is_saved(vm) && i < vm->disks; i++) {
-        struct volume *v = (struct volume *)(uintptr_t)volume_of(d->s, vm, i);
+        struct volume *v = (struct volume *)(uintptr_t)distinct_volume_of(d->s, vm, i);
 
         if (v != NULL) {
             v->booting++; /* a scratch field, valid only in this round */
@@ -427,7 +429,7 @@ void order_take(const struct decide *d, const struct vm *vm)
     }
 }
 
-bool order_say(struct decide *d, const struct vm *vm)
+bool order_note_wait(struct decide *d, const struct vm *vm)
 {
     const struct vm *first = order_waits_for(d->s, d, vm);
     const struct volume *v = full_volume(d->s, vm);
@@ -441,7 +443,7 @@ bool order_say(struct decide *d, const struct vm *vm)
                     "the start is queued because volume '%s' is slow: a write took %s, so the limit for "
                     "starts from it "
                     "within 20 s is %u (start_latency_ms)",
-                    v->name, duration_text(v->latency_ms).text, order_most_starts(d->s, v));
+                    v->name, duration_text(v->latency_ms).text, order_start_limit(d->s, v));
     } else if (v != NULL) {
         decide_note(
             d, "the start is queued because %u VMs are already starting from volume '%s' (starts_per_volume)",

@@ -15,7 +15,7 @@
 
 /* Whether d contains all of these disks. If not, a disk has moved, and a definition with the old disk must
  * not be used (S6). */
-static bool has_disks_of(const struct vm_next *d, char (*disk)[PATH_SIZE], unsigned disks)
+static bool contains_all_disks(const struct vm_next *d, char (*disk)[PATH_SIZE], unsigned disks)
 {
     for (unsigned i = 0; i < disks; i++) {
         if (!disks_have(d->disk, d->disks, disk[i])) {
@@ -29,7 +29,7 @@ static bool has_disks_of(const struct vm_next *d, char (*disk)[PATH_SIZE], unsig
 
 /* Moves the VM's current definition into a new struct vm_next. If memory runs out, returns NULL and leaves
  * the VM unchanged. */
-static struct vm_next *leave(struct vm *vm)
+static struct vm_next *detach_definition(struct vm *vm)
 {
     struct vm_next *d = calloc(1, sizeof *d);
 
@@ -56,7 +56,7 @@ void given_compare(struct apply *a, struct vm *vm, struct vm_next *running)
     struct vm_next *given = NULL;
 
     if (vm->found && vm->next == NULL && !hash_eq(running->xml_hash, vm->xml_hash)) {
-        given = leave(vm);
+        given = detach_definition(vm);
     }
     definition_take(vm, running);
     vm->found = false;
@@ -70,7 +70,7 @@ void given_compare(struct apply *a, struct vm *vm, struct vm_next *running)
                         "different one)%s%.300s",
                         "it was added otherwise than it runs%s%.300s"),
                 a->e->why[0] != '\0' ? ": " : "", a->e->why);
-    if (has_disks_of(given, vm->disk, vm->disks)) {
+    if (contains_all_disks(given, vm->disk, vm->disks)) {
         vm->next = given;
     } else {
         next_free(given);
@@ -135,7 +135,7 @@ int given_later(struct apply *a, struct vm *vm)
         return reject(a, RC_NO_MEMORY, "out of memory");
     }
     read_lists(e, d);
-    shared_read(e, PREFIX, d);
+    shared_disks_parse(e, PREFIX, d);
     d->xml_hash = hash_bytes(zero, d->xml, strlen(d->xml));
     d->memory_mib = event_get_u64(e, PREFIX "memory_mib", vm->memory_mib);
     d->cpus = (uint32_t)event_get_u64(e, PREFIX "cpus", vm->cpus);
@@ -155,7 +155,7 @@ bool given_follows(struct vm *vm, const struct vm_next *now)
     if (d == NULL || d->after == AFTER_NOTHING) {
         return false;
     }
-    if (hash_eq(d->based_on, vm->xml_hash) && has_disks_of(now, d->disk, d->disks)) {
+    if (hash_eq(d->based_on, vm->xml_hash) && contains_all_disks(now, d->disk, d->disks)) {
         d->based_on = now->xml_hash;
     }
     return true;

@@ -403,7 +403,7 @@ static bool is_current(const struct event *e, const struct vm *vm)
 
 int apply_vm_machine(struct apply *a)
 {
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
 
     if (vm == NULL) {
         return a->out->rc;
@@ -420,7 +420,7 @@ int apply_vm_machine(struct apply *a)
 int apply_vm_processor(struct apply *a)
 {
     const struct event *e = a->e;
-    struct vm *vm = the_vm(a);
+    struct vm *vm = require_vm(a);
     const struct processor *p;
     bool uses_none;
 

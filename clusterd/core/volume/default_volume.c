@@ -39,17 +39,17 @@ int default_volume_set(struct apply *a, struct node *n, const char *value)
     return a->out->rc;
 }
 
-static void forget(char setting[NAME_SIZE], const char *name)
+static void clear_if_equal(char setting[NAME_SIZE], const char *name)
 {
     if (strcmp(setting, name) == 0) {
         memset(setting, 0, NAME_SIZE);
     }
 }
 
-void default_volume_forget(struct state *s, const char *name)
+void default_volume_unset_all(struct state *s, const char *name)
 {
-    forget(s->opt.default_volume, name);
+    clear_if_equal(s->opt.default_volume, name);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        forget(s->node[id].default_volume, name);
+        clear_if_equal(s->node[id].default_volume, name);
     }
 }

@@ -10,6 +10,6 @@ int default_volume_check(struct apply *a, const char *old, const char *name);
 /* Applies `node set NODE default_volume=VALUE`. */
 int default_volume_set(struct apply *a, struct node *n, const char *value);
 /* Clears every setting that names this volume, because the volume is removed. */
-void default_volume_forget(struct state *s, const char *name);
+void default_volume_unset_all(struct state *s, const char *name);
 
 #endif

@@ -15,12 +15,12 @@
 /* ---- lost_path_apply.c ---- */
 
 /* These record that the node has lost access to the volume, has regained it, or is down. */
-void volume_lose(struct apply *a, struct volume *v, uint32_t node);
-void volume_regain(struct apply *a, struct volume *v, uint32_t node);
+void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node);
+void volume_mark_regained(struct apply *a, struct volume *v, uint32_t node);
 void loss_node_down(struct state *s, uint32_t node);
 /* Records that the storage is reachable again but the node's mount is stale. VMs with open files prevent a
  * new mount. */
-void volume_dies(struct apply *a, struct volume *v, uint32_t node);
+void volume_mark_stale_mount(struct apply *a, struct volume *v, uint32_t node);
 /* Counts a resume that failed with an I/O error. The agent reports whether the storage worked meanwhile. */
 void loss_resume_failed(struct apply *a, struct vm *vm, uint32_t node);
 /* Whether I/O on the VM's open files fails although the storage works, as after an expired NFS lease. */
@@ -29,27 +29,28 @@ bool vm_has_stale_files(const struct vm *vm);
 const struct volume *vm_lost_volume(const struct state *s, const struct vm *vm, uint32_t node);
 /* Returns `obs`, but turns OBS_ABSENT into OBS_UNKNOWN if the node has lost a volume of the VM. The VM's
  * writes may still be in the node's kernel (C4). */
-enum obs_state loss_hides(const struct state *s, const struct vm *vm, uint32_t node, enum obs_state obs);
+enum obs_state loss_adjust_observation(const struct state *s, const struct vm *vm, uint32_t node,
+                                       enum obs_state obs);
 /* Whether storage_loss=move applies to the VM. */
 bool vm_moves_on_loss(const struct state *s, const struct vm *vm);
 /* Whether the VM must now leave the node: the loss has lasted for storage_loss_ms, and other nodes can
  * write to each lost volume. */
-bool vm_leaves_loss(const struct state *s, const struct vm *vm, uint32_t node);
+bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32_t node);
 /* Whether a running node may be fenced: it has a verified device, no other node is failing, and the others
  * keep quorum (D8, N6). Otherwise `why` has the reason. */
 bool node_is_dispensable(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 /* Whether the node may be drained or, with `fence`, fenced, so that its stalled VMs restart elsewhere.
  * Otherwise `why` has the reason. */
-bool loss_allows(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE]);
+bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE]);
 void loss_deadlines(const struct state *s, const struct volume *v,
                     void (*cb)(void *ctx, const struct deadline *d), void *ctx);
 int deadline_loss(struct apply *a);
-/* loss_fences_failed() counts the failed attempts to fence the node for this loss. loss_fence_fails()
+/* loss_fences_failed() counts the failed attempts to fence the node for this loss. loss_delay_next_fence()
  * starts the delay before the next attempt, which grows each time (L2). */
 unsigned loss_fences_failed(const struct state *s, const struct volume *v, uint32_t node);
-void loss_fence_fails(struct state *s, uint32_t node);
+void loss_delay_next_fence(struct state *s, uint32_t node);
 /* Describes the VMs that are stalled because the node has lost the volume, and what will happen to them. */
-void loss_say(const struct state *s, const struct volume *v, uint32_t node, char out[TEXT_SIZE]);
+void loss_describe(const struct state *s, const struct volume *v, uint32_t node, char out[TEXT_SIZE]);
 
 /* ---- lost_path_decide.c ---- */
 
@@ -63,7 +64,7 @@ bool decide_dead_mount(struct decide *d, const struct vm *vm);
 bool decide_stale_files(struct decide *d, const struct vm *vm);
 /* Whether the reachable journal members are still a majority without the node (S2). Otherwise `why` has
  * the reason. */
-bool members_suffice(const struct decide *d, uint32_t node, char why[TEXT_SIZE]);
+bool quorum_without_node(const struct decide *d, uint32_t node, char why[TEXT_SIZE]);
 /* vms_fit_elsewhere() says whether all VMs of the node that `leaves` selects would fit on other nodes
  * after a fence (L1). `alone` is as in struct place. */
 typedef bool (*vm_filter)(const struct state *s, const struct vm *vm, uint32_t node);

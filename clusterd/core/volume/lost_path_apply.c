@@ -18,7 +18,7 @@
 
 /* ---- losing and regaining access ---- */
 
-void volume_lose(struct apply *a, struct volume *v, uint32_t node)
+void volume_mark_lost(struct apply *a, struct volume *v, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
 
@@ -35,14 +35,14 @@ void volume_lose(struct apply *a, struct volume *v, uint32_t node)
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct claim *c = vm_claim(a->s->vm[i], node);
 
-        if (c != NULL && vm_is_on(a->s->vm[i], v)) {
+        if (c != NULL && vm_uses_volume(a->s->vm[i], v)) {
             c->unflushed = true;
             c->stale_resumes = 0;
         }
     }
 }
 
-static void forget(struct volume *v, uint32_t node)
+static void clear_loss(struct volume *v, uint32_t node)
 {
     v->lost &= ~NODE_BIT(node);
     v->lost_long &= ~NODE_BIT(node);
@@ -54,12 +54,12 @@ static void forget(struct volume *v, uint32_t node)
 
 /* Cancels the retry delays of the node's VMs on the volume: of all, or only of those with
  * storage_loss=move. */
-static void wake(struct apply *a, const struct volume *v, uint32_t node, bool all)
+static void cancel_retry_delays(struct apply *a, const struct volume *v, uint32_t node, bool all)
 {
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct vm *vm = a->s->vm[i];
 
-        if (vm_claim(vm, node) != NULL && vm_is_on(vm, v) && (all || vm_moves_on_loss(a->s, vm))) {
+        if (vm_claim(vm, node) != NULL && vm_uses_volume(vm, v) && (all || vm_moves_on_loss(a->s, vm))) {
             vm->wait = false;
             vm->tries = vm->conflicts = 0;
             resume_forget_failures(vm);
@@ -69,15 +69,15 @@ static void wake(struct apply *a, const struct volume *v, uint32_t node, bool al
     }
 }
 
-void volume_regain(struct apply *a, struct volume *v, uint32_t node)
+void volume_mark_regained(struct apply *a, struct volume *v, uint32_t node)
 {
     if (((v->lost | v->dead) & NODE_BIT(node)) != 0) {
-        forget(v, node);
-        wake(a, v, node, true);
+        clear_loss(v, node);
+        cancel_retry_delays(a, v, node, true);
     }
 }
 
-static bool has_all_on(const struct state *s, const struct vm *vm, const struct volume *v)
+static bool all_disks_on_volume(const struct state *s, const struct vm *vm, const struct volume *v)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
         if (vm_volume(s, vm->disk[i]) != v) {
@@ -87,17 +87,17 @@ static bool has_all_on(const struct state *s, const struct vm *vm, const struct 
     return true;
 }
 
-void volume_dies(struct apply *a, struct volume *v, uint32_t node)
+void volume_mark_stale_mount(struct apply *a, struct volume *v, uint32_t node)
 {
     if ((v->dead & NODE_BIT(node)) != 0) {
         return;
     }
-    volume_regain(a, v, node);
+    volume_mark_regained(a, v, node);
     v->dead |= NODE_BIT(node);
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct claim *c = vm_claim(a->s->vm[i], node);
 
-        if (c != NULL && has_all_on(a->s, a->s->vm[i], v)) {
+        if (c != NULL && all_disks_on_volume(a->s, a->s->vm[i], v)) {
             c->unflushed = false; /* the kernel dropped its unwritten data with the mount */
         }
     }
@@ -106,7 +106,7 @@ void volume_dies(struct apply *a, struct volume *v, uint32_t node)
 void loss_node_down(struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
-        forget(s->volume[i], node);
+        clear_loss(s->volume[i], node);
     }
 }
 
@@ -123,7 +123,7 @@ unsigned loss_fences_failed(const struct state *s, const struct volume *v, uint3
     return n;
 }
 
-void loss_fence_fails(struct state *s, uint32_t node)
+void loss_delay_next_fence(struct state *s, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
         s->volume[i]->lost_long &= ~NODE_BIT(node);
@@ -131,7 +131,7 @@ void loss_fence_fails(struct state *s, uint32_t node)
 }
 
 /* Returns the delay before VMs are moved: storage_loss_ms, doubled after each failed fence. */
-static uint32_t loss_ms(const struct state *s, const struct volume *v, uint32_t node)
+static uint32_t loss_timeout_ms(const struct state *s, const struct volume *v, uint32_t node)
 {
     uint64_t ms = s->opt.storage_loss_ms;
 
@@ -147,7 +147,8 @@ void loss_deadlines(const struct state *s, const struct volume *v,
     for (node_set left = v->lost & ~v->lost_long; left != 0; left &= left - 1) {
         uint32_t id = (uint32_t)__builtin_ctzll(left) + 1;
 
-        cb(ctx, &(struct deadline){DL_LOSS, name_hash(v->name) ^ id, v->lost_at[id], loss_ms(s, v, id)});
+        cb(ctx,
+           &(struct deadline){DL_LOSS, name_hash(v->name) ^ id, v->lost_at[id], loss_timeout_ms(s, v, id)});
     }
 }
 
@@ -162,7 +163,7 @@ int deadline_loss(struct apply *a)
             if ((name_hash(v->name) ^ id) == a->e->id && v->lost_at[id] == a->e->index) {
                 v->lost_long |= NODE_BIT(id);
                 v->written = 0; /* only a new write shows that just this node is affected (D8) */
-                wake(a, v, id, false);
+                cancel_retry_delays(a, v, id, false);
                 return 0;
             }
         }
@@ -174,7 +175,7 @@ int deadline_loss(struct apply *a)
 /* ---- open files that fail on storage that works ---- */
 
 /* Counts one restart, unless that would exceed restart_limit within restart_window_ms (L2). */
-static bool take_restart(struct apply *a, struct vm *vm)
+static bool try_count_restart(struct apply *a, struct vm *vm)
 {
     if (!vm_comes_back(vm)) {
         return false;
@@ -198,7 +199,7 @@ void loss_resume_failed(struct apply *a, struct vm *vm, uint32_t node)
         c->stale_resumes = 0;
     } else if (c->stale_resumes < STALE_RESUMES - 1) {
         c->stale_resumes++;
-    } else if (c->stale_resumes < STALE_RESUMES && take_restart(a, vm)) {
+    } else if (c->stale_resumes < STALE_RESUMES && try_count_restart(a, vm)) {
         c->stale_resumes = STALE_RESUMES;
         vm->wait = false;
     }
@@ -214,14 +215,15 @@ bool vm_has_stale_files(const struct vm *vm)
 const struct volume *vm_lost_volume(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
-        if ((s->volume[i]->lost & NODE_BIT(node)) != 0 && vm_is_on(vm, s->volume[i])) {
+        if ((s->volume[i]->lost & NODE_BIT(node)) != 0 && vm_uses_volume(vm, s->volume[i])) {
             return s->volume[i];
         }
     }
     return NULL;
 }
 
-enum obs_state loss_hides(const struct state *s, const struct vm *vm, uint32_t node, enum obs_state obs)
+enum obs_state loss_adjust_observation(const struct state *s, const struct vm *vm, uint32_t node,
+                                       enum obs_state obs)
 {
     return obs == OBS_ABSENT && vm_lost_volume(s, vm, node) != NULL ? OBS_UNKNOWN : obs;
 }
@@ -233,7 +235,7 @@ bool vm_moves_on_loss(const struct state *s, const struct vm *vm)
 }
 
 /* Whether another online node has written to the volume since storage_loss_ms expired. */
-static bool others_write(const struct state *s, const struct volume *v, uint32_t node)
+static bool other_node_can_write(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (node_set left = v->written & v->online & ~NODE_BIT(node); left != 0; left &= left - 1) {
         if (s->node[__builtin_ctzll(left) + 1].state == NODE_ONLINE) {
@@ -243,20 +245,20 @@ static bool others_write(const struct state *s, const struct volume *v, uint32_t
     return false;
 }
 
-bool vm_leaves_loss(const struct state *s, const struct vm *vm, uint32_t node)
+bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32_t node)
 {
     bool leaves = false;
 
-    if (vm_is_last_copy(s, vm, NULL)) {
+    if (vm_holds_last_copy(s, vm, NULL)) {
         return false; /* the VM cannot migrate, and fencing would destroy its disk (D11) */
     }
     for (unsigned i = 0; i < s->volumes; i++) {
         const struct volume *v = s->volume[i];
 
-        if ((v->lost & NODE_BIT(node)) == 0 || !vm_is_on(vm, v)) {
+        if ((v->lost & NODE_BIT(node)) == 0 || !vm_uses_volume(vm, v)) {
             continue;
         }
-        leaves = (v->lost_long & NODE_BIT(node)) != 0 && others_write(s, v, node);
+        leaves = (v->lost_long & NODE_BIT(node)) != 0 && other_node_can_write(s, v, node);
         if (!leaves) {
             return false;
         }
@@ -281,7 +283,7 @@ static bool node_is_failing(const struct state *s, const struct node *n)
 
 /* Returns another node that is lost, still offline after fencing, or being drained after storage loss.
  * Only one failing node is handled at a time. */
-static const struct node *other_trouble(const struct state *s, const struct node *n)
+static const struct node *other_failing_node(const struct state *s, const struct node *n)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *m = state_node(s, id);
@@ -311,12 +313,12 @@ static bool keeps_quorum(const struct state *s, const struct node *n)
 
 /* Whether this VM prevents the evacuation: it is to wait for its volume or, with `fence`, it is a healthy
  * VM that has not left yet. */
-static bool is_spared(const struct state *s, const struct vm *vm, const struct node *n, bool fence,
-                      char why[TEXT_SIZE])
+static bool vm_blocks_evacuation(const struct state *s, const struct vm *vm, const struct node *n, bool fence,
+                                 char why[TEXT_SIZE])
 {
     const struct volume *v = vm_claim(vm, n->id) != NULL ? vm_lost_volume(s, vm, n->id) : NULL;
 
-    if (vm_claim(vm, n->id) == NULL || vm_leaves_loss(s, vm, n->id) || (v == NULL && !fence)) {
+    if (vm_claim(vm, n->id) == NULL || vm_must_leave_after_loss(s, vm, n->id) || (v == NULL && !fence)) {
         return false;
     }
     text_format(
@@ -330,7 +332,7 @@ static bool is_spared(const struct state *s, const struct vm *vm, const struct n
 
 bool node_is_dispensable(const struct state *s, const struct node *n, char why[TEXT_SIZE])
 {
-    const struct node *other = other_trouble(s, n);
+    const struct node *other = other_failing_node(s, n);
 
     if (state_fences_of(s, n->id) == 0) {
         text_format(why, TEXT_SIZE, "the node has no fence device");
@@ -350,7 +352,7 @@ bool node_is_dispensable(const struct state *s, const struct node *n, char why[T
     return false;
 }
 
-bool loss_allows(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE])
+bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE])
 {
     if (s->disarm.index != 0) {
         text_format(why, TEXT_SIZE, "high availability is paused (N4)");
@@ -362,7 +364,7 @@ bool loss_allows(const struct state *s, const struct node *n, bool fence, char w
         text_format(why, TEXT_SIZE, "an exclusive volume may be mounted on the node (D5)");
     } else {
         for (unsigned i = 0; i < s->vms; i++) {
-            if (is_spared(s, s->vm[i], n, fence, why)) {
+            if (vm_blocks_evacuation(s, s->vm[i], n, fence, why)) {
                 return false;
             }
         }
@@ -373,7 +375,7 @@ bool loss_allows(const struct state *s, const struct node *n, bool fence, char w
 
 /* ---- messages ---- */
 
-void loss_say(const struct state *s, const struct volume *v, uint32_t node, char out[TEXT_SIZE])
+void loss_describe(const struct state *s, const struct volume *v, uint32_t node, char out[TEXT_SIZE])
 {
     unsigned vms = 0, moving = 0;
     char names[VMS_NAMED * (NAME_SIZE + 4) + 32] = "";
@@ -382,7 +384,7 @@ void loss_say(const struct state *s, const struct volume *v, uint32_t node, char
     for (unsigned i = 0; i < s->vms; i++) {
         const struct vm *vm = s->vm[i];
 
-        if (vm_claim(vm, node) == NULL || !vm_is_on(vm, v)) {
+        if (vm_claim(vm, node) == NULL || !vm_uses_volume(vm, v)) {
             continue;
         }
         moving += vm_moves_on_loss(s, vm);

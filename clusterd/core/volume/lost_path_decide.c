@@ -18,7 +18,8 @@
 /* ---- decisions for one VM ---- */
 
 /* Counts the VM's failed live migrations off the node since this loss. *tried receives their targets. */
-static unsigned live_tries(const struct state *s, const struct vm *vm, uint32_t node, node_set *tried)
+static unsigned count_failed_migrations(const struct state *s, const struct vm *vm, uint32_t node,
+                                        node_set *tried)
 {
     const struct volume *v = vm_lost_volume(s, vm, node);
     unsigned tries = 0;
@@ -40,7 +41,7 @@ static unsigned live_tries(const struct state *s, const struct vm *vm, uint32_t 
 static bool may_move_live(const struct state *s, const struct vm *vm, uint32_t node, node_set *tried)
 {
     const struct claim *c = vm_claim(vm, node);
-    unsigned tries = live_tries(s, vm, node, tried);
+    unsigned tries = count_failed_migrations(s, vm, node, tried);
 
     if (vm->fixed[0] != '\0' || vm_stuck_live(vm) != NULL || vm->set.migration == MIG_NONE ||
         vm->set.migration == MIG_QUICK || tries >= LIVE_TRIES) {
@@ -52,7 +53,7 @@ static bool may_move_live(const struct state *s, const struct vm *vm, uint32_t n
     return c->obs != OBS_UNKNOWN || (tries == 0 && vm->unclear_looks < UNCLEAR_LOOKS_STOP);
 }
 
-static void note_waits(struct decide *d, const struct vm *vm, const struct volume *v, uint32_t node)
+static void explain_storage_wait(struct decide *d, const struct vm *vm, const struct volume *v, uint32_t node)
 {
     const char *name = decide_node_name(d, node);
 
@@ -108,7 +109,7 @@ static void move_live(struct decide *d, const struct vm *vm, const struct volume
     }
 }
 
-static const struct vm *empties(struct decide *d, const struct node *n);
+static const struct vm *vm_requiring_evacuation(struct decide *d, const struct node *n);
 
 bool decide_loss(struct decide *d, const struct vm *vm)
 {
@@ -119,8 +120,8 @@ bool decide_loss(struct decide *d, const struct vm *vm)
     if (v == NULL || vm->wanted != WANT_RUNNING || vm->suspended) {
         return false;
     }
-    if (!vm_leaves_loss(d->s, vm, node)) {
-        note_waits(d, vm, v, node);
+    if (!vm_must_leave_after_loss(d->s, vm, node)) {
+        explain_storage_wait(d, vm, v, node);
         /* A VM that stays is resumed periodically, because the mount may work after all. A VM that is to
          * move is not, because a QEMU that hangs in the kernel can no longer migrate. */
         return vm->wait || vm_moves_on_loss(d->s, vm);
@@ -129,7 +130,7 @@ bool decide_loss(struct decide *d, const struct vm *vm)
         return true;
     }
     if (!may_move_live(d->s, vm, node, &tried)) {
-        (void)empties(d, &d->s->node[node]);
+        (void)vm_requiring_evacuation(d, &d->s->node[node]);
     } else if (vm->wait) {
         decide_note(d, "%s; will retry automatically", vm->error);
     } else {
@@ -182,7 +183,7 @@ bool decide_stale_files(struct decide *d, const struct vm *vm)
     struct event *e;
 
     if (vm->claims != 1 || c->obs != OBS_PAUSED || c->stale_resumes == 0 || vm->wanted != WANT_RUNNING ||
-        vm->suspended || vm_may_be_at_site(vm) || vm_is_last_copy(d->s, vm, NULL) /* D11 */) {
+        vm->suspended || vm_may_be_at_site(vm) || vm_holds_last_copy(d->s, vm, NULL) /* D11 */) {
         return false;
     }
     if (!vm_comes_back(vm) || (!vm_has_stale_files(vm) && vm->restarts >= vm->set.restart_limit)) {
@@ -224,7 +225,7 @@ static bool has_long_loss(const struct state *s, uint32_t node)
 }
 
 /* Returns the first VM that can leave the node only through fencing, or NULL. */
-static const struct vm *stuck_on(const struct state *s, uint32_t node)
+static const struct vm *first_stuck_vm(const struct state *s, uint32_t node)
 {
     node_set tried;
 
@@ -233,14 +234,14 @@ static const struct vm *stuck_on(const struct state *s, uint32_t node)
         const struct job *j = state_job(s, vm->job);
 
         if (vm_claim(vm, node) != NULL && (j == NULL || j->kind == JOB_PROBE) &&
-            vm_leaves_loss(s, vm, node) && !may_move_live(s, vm, node, &tried)) {
+            vm_must_leave_after_loss(s, vm, node) && !may_move_live(s, vm, node, &tried)) {
             return vm;
         }
     }
     return NULL;
 }
 
-bool members_suffice(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
+bool quorum_without_node(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 {
     int all = __builtin_popcountll(d->w->members) + d->w->witness;
     int left = __builtin_popcountll(d->w->members & d->w->present & ~d->w->unstored & ~NODE_BIT(node)) +
@@ -251,7 +252,8 @@ bool members_suffice(const struct decide *d, uint32_t node, char why[TEXT_SIZE])
 }
 
 /* Whether an operator has cancelled the drain for this loss. It is then not begun again (L2). */
-static bool is_called_off(const struct state *s, const struct vm *vm, uint32_t node, char why[TEXT_SIZE])
+static bool was_cancelled_by_operator(const struct state *s, const struct vm *vm, uint32_t node,
+                                      char why[TEXT_SIZE])
 {
     const struct volume *v = vm_lost_volume(s, vm, node);
 
@@ -333,7 +335,7 @@ static bool others_can_leave(struct decide *d, const struct op *drain, bool *res
     for (unsigned i = 0; i < d->s->vms; i++) {
         const struct vm *vm = d->s->vm[i];
 
-        if (vm_claim(vm, drain->node) == NULL || vm_leaves_loss(d->s, vm, drain->node)) {
+        if (vm_claim(vm, drain->node) == NULL || vm_must_leave_after_loss(d->s, vm, drain->node)) {
             continue;
         }
         if (is_tied_to_stalled(d->s, vm, drain->node, why)) {
@@ -352,20 +354,20 @@ static bool others_can_leave(struct decide *d, const struct op *drain, bool *res
     return true;
 }
 
-static bool is_possible(struct decide *d, const struct vm *stuck, const struct op *drain, bool *rest,
-                        char why[TEXT_SIZE])
+static bool evacuation_is_possible(struct decide *d, const struct vm *stuck, const struct op *drain,
+                                   bool *rest, char why[TEXT_SIZE])
 {
     const struct node *n = &d->s->node[drain->node];
     const struct op fence = {.kind = OP_DRAIN, .node = n->id, .blocked = "shutdown"};
     bool volumes_move = d->s->level >= EXCLUSIVE_MOVE_LEVEL, possible;
 
-    if (!members_suffice(d, n->id, why) || is_called_off(d->s, stuck, n->id, why) ||
-        !loss_allows(d->s, n, false, why)) {
+    if (!quorum_without_node(d, n->id, why) || was_cancelled_by_operator(d->s, stuck, n->id, why) ||
+        !loss_allows_evacuation(d->s, n, false, why)) {
         return false;
     }
     /* Placement offers an exclusive volume on another node only during a drain. */
     d->assumed = volumes_move ? &fence : NULL;
-    possible = vms_fit_elsewhere(d, n->id, vm_leaves_loss, false, why);
+    possible = vms_fit_elsewhere(d, n->id, vm_must_leave_after_loss, false, why);
     d->assumed = volumes_move ? drain : NULL;
     possible = possible && others_can_leave(d, drain, rest, why);
     d->assumed = NULL;
@@ -386,8 +388,8 @@ static bool awaits_unmount(const struct state *s, uint32_t node)
     return false;
 }
 
-static struct event *emit(struct decide *d, enum op_kind kind, uint32_t node, const char *vm,
-                          const char *then)
+static struct event *emit_loss_op(struct decide *d, enum op_kind kind, uint32_t node, const char *vm,
+                                  const char *then)
 {
     struct event *e = decide_emit(
         d, EV_OP_BEGIN,
@@ -408,10 +410,10 @@ static struct op drain_for_loss(uint32_t node)
 }
 
 /* Returns the stalled VM for which the node must be drained now, or NULL. Records any obstacle in d->note. */
-static const struct vm *empties(struct decide *d, const struct node *n)
+static const struct vm *vm_requiring_evacuation(struct decide *d, const struct node *n)
 {
     const struct op would = drain_for_loss(n->id);
-    const struct vm *stuck = stuck_on(d->s, n->id);
+    const struct vm *stuck = first_stuck_vm(d->s, n->id);
     char why[TEXT_SIZE];
     bool rest;
 
@@ -423,7 +425,7 @@ static const struct vm *empties(struct decide *d, const struct node *n)
                     "VM '%s' has lost its storage and cannot be live-migrated; to restart it elsewhere, its "
                     "node will be fenced after all other VMs have left (D8)",
                     stuck->name);
-    } else if (!is_possible(d, stuck, &would, &rest, why)) {
+    } else if (!evacuation_is_possible(d, stuck, &would, &rest, why)) {
         decide_note(
             d, "VM '%s' cannot be live-migrated off the node, and the node is not being fenced: %.250s (D8)",
             stuck->name, why);
@@ -435,19 +437,19 @@ static const struct vm *empties(struct decide *d, const struct node *n)
 
 void decide_loss_of_node(struct decide *d, const struct node *n)
 {
-    const struct vm *stuck = empties(d, n);
+    const struct vm *stuck = vm_requiring_evacuation(d, n);
 
     d->nodes_wait |= has_long_loss(d->s, n->id);
     if (stuck != NULL) {
-        (void)emit(d, OP_DRAIN, n->id, stuck->name,
-                   "the node's other VMs will be moved off, and then the node will be fenced");
+        (void)emit_loss_op(d, OP_DRAIN, n->id, stuck->name,
+                           "the node's other VMs will be moved off, and then the node will be fenced");
     }
 }
 
 void loss_drain_next(struct decide *d, const struct op *drain)
 {
     const struct node *n = state_node(d->s, drain->node);
-    const struct vm *stuck = n != NULL && n->state == NODE_ONLINE ? stuck_on(d->s, n->id) : NULL;
+    const struct vm *stuck = n != NULL && n->state == NODE_ONLINE ? first_stuck_vm(d->s, n->id) : NULL;
     char why[TEXT_SIZE];
     bool rest;
 
@@ -457,12 +459,13 @@ void loss_drain_next(struct decide *d, const struct op *drain)
             n == NULL || n->state != NODE_ONLINE
                 ? "the node was lost during the drain; its VMs are handled by failover instead"
                 : "fencing is no longer needed to move a VM that lost its storage off the node (D8)");
-    } else if (!is_possible(d, stuck, drain, &rest, why)) {
+    } else if (!evacuation_is_possible(d, stuck, drain, &rest, why)) {
         decide_op_end(d, drain, OPS_FAILED, why);
-    } else if (!rest && !awaits_unmount(d->s, n->id) && loss_allows(d->s, n, true, why)) {
-        (void)emit(d, OP_FENCE, n->id, stuck->name,
-                   "all VMs left on the node have lost their storage, so the node is fenced to restart them "
-                   "elsewhere");
+    } else if (!rest && !awaits_unmount(d->s, n->id) && loss_allows_evacuation(d->s, n, true, why)) {
+        (void)emit_loss_op(
+            d, OP_FENCE, n->id, stuck->name,
+            "all VMs left on the node have lost their storage, so the node is fenced to restart them "
+            "elsewhere");
     }
 }
 
@@ -470,12 +473,12 @@ bool loss_fence_is_blocked(const struct state *s, const struct world *w, const s
                            char why[TEXT_SIZE])
 {
     const struct op would = drain_for_loss(n->id);
-    const struct vm *stuck = n->state == NODE_ONLINE && n->op == 0 ? stuck_on(s, n->id) : NULL;
+    const struct vm *stuck = n->state == NODE_ONLINE && n->op == 0 ? first_stuck_vm(s, n->id) : NULL;
     struct decide d;
     bool rest, blocked;
 
     decide_init(&d, s, w, NULL);
-    blocked = stuck != NULL && !is_possible(&d, stuck, &would, &rest, why);
+    blocked = stuck != NULL && !evacuation_is_possible(&d, stuck, &would, &rest, why);
     decide_fini(&d);
     return blocked;
 }

@@ -11,13 +11,13 @@
 
 /* ---- mounts ---- */
 
-bool identity_is_news(const struct volume *v, const struct event *e)
+bool identity_changes_state(const struct volume *v, const struct event *e)
 {
     return (!v->id.has_nonce && event_get(e, "has_nonce") != NULL) ||
            (v->id.storage[0] == '\0' && event_get(e, "storage_id") != NULL);
 }
 
-void identity_learn(struct apply *a, struct volume *v)
+void identity_record_report(struct apply *a, struct volume *v)
 {
     if (a->s->level < IDENTITY_LEVEL) {
         return;
@@ -38,7 +38,7 @@ bool identity_accepts(const struct volume *v, const struct job *j)
 }
 
 /* Makes the storage that this node sees the volume. All other nodes are then verified against it. */
-static void take_as_is(struct volume *v, uint32_t node)
+static void adopt_node_storage(struct volume *v, uint32_t node)
 {
     nonce_abandon_round(v);
     v->id.current = 0;
@@ -51,20 +51,20 @@ static void take_as_is(struct volume *v, uint32_t node)
     v->error[0] = '\0';
 }
 
-static void mounted(struct apply *a, struct volume *v, const struct job *j, bool first)
+static void record_mount(struct apply *a, struct volume *v, const struct job *j, bool first)
 {
     bool accepted = identity_accepts(v, j);
 
-    identity_forget(v, j->node);
+    identity_clear_node(v, j->node);
     if (volume_is_exclusive(v)) {
         v->id.different = 0; /* the other nodes are checked at their next mount */
     }
     if (accepted) {
-        take_as_is(v, j->node);
+        adopt_node_storage(v, j->node);
         images_accept_volume(a->s, v);
         volume_retry_starts(a, v);
     }
-    identity_learn(a, v);
+    identity_record_report(a, v);
     v->id.owner[0] = '\0';
     if (v->id.has_nonce && !first && !accepted) {
         v->id.unverified |= NODE_BIT(j->node);
@@ -93,11 +93,11 @@ void identity_job_ended(struct apply *a, struct volume *v, const struct job *j, 
         return;
     }
     if (a->e->num == 0 && (v->online & bit) != 0) {
-        mounted(a, v, j, first);
+        record_mount(a, v, j, first);
     } else if (j->kind == JOB_VOLUME_START) {
         mount_failed(a, v, j);
     } else if ((v->online & bit) == 0) {
-        identity_forget(v, j->node);
+        identity_clear_node(v, j->node);
         v->id.different |= different;
     }
 }
@@ -112,10 +112,11 @@ bool identity_is_other_storage(const struct event *e)
 /* ---- volume accept ---- */
 
 /* Returns a VM that would lose its disks if that node's storage became the volume, or NULL. */
-static const struct vm *runs_elsewhere(const struct state *s, const struct volume *v, uint32_t node)
+static const struct vm *vm_on_original_storage(const struct state *s, const struct volume *v, uint32_t node)
 {
     for (unsigned i = 0; i < s->vms; i++) {
-        if ((vm_claim_set(s->vm[i]) & volume_verified(v) & ~NODE_BIT(node)) != 0 && vm_is_on(s->vm[i], v)) {
+        if ((vm_claim_set(s->vm[i]) & volume_verified(v) & ~NODE_BIT(node)) != 0 &&
+            vm_uses_volume(s->vm[i], v)) {
             return s->vm[i];
         }
     }
@@ -125,7 +126,7 @@ static const struct vm *runs_elsewhere(const struct state *s, const struct volum
 static int check_accept(struct apply *a, const struct volume *v, uint32_t node)
 {
     const char *holder = a->s->node[node_set_first(volume_verified(v))].name;
-    const struct vm *vm = node != 0 ? runs_elsewhere(a->s, v, node) : NULL;
+    const struct vm *vm = node != 0 ? vm_on_original_storage(a->s, v, node) : NULL;
 
     if (node == 0 || (volume_verified(v) & NODE_BIT(node)) != 0 ||
         ((v->id.different | v->online) & NODE_BIT(node)) == 0) {
@@ -182,7 +183,7 @@ int cmd_volume_accept(struct apply *a)
         return a->out->rc;
     }
     if ((v->online & NODE_BIT(node)) != 0) {
-        take_as_is(v, node);
+        adopt_node_storage(v, node);
         images_accept_volume(a->s, v);
         volume_retry_starts(a, v);
     } else {

@@ -64,7 +64,8 @@ bool volume_is_missing_briefly(const struct volume *v, uint32_t node, char why[T
 const struct volume *copy_unverified_volume(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
-        if ((volume_verified(s->volume[i]) & NODE_BIT(node)) == 0 && copy_is_on(vm->copy, s->volume[i])) {
+        if ((volume_verified(s->volume[i]) & NODE_BIT(node)) == 0 &&
+            copy_involves_volume(vm->copy, s->volume[i])) {
             return s->volume[i];
         }
     }
@@ -88,7 +89,7 @@ bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x
 bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t node)
 {
     for (unsigned i = 0; i < s->volumes; i++) {
-        if ((s->volume[i]->id.different & NODE_BIT(node)) != 0 && vm_is_on(vm, s->volume[i])) {
+        if ((s->volume[i]->id.different & NODE_BIT(node)) != 0 && vm_uses_volume(vm, s->volume[i])) {
             return true;
         }
     }
@@ -97,14 +98,14 @@ bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t nod
 
 /* Whether the job's agent opens files of the VM on the volume by path. It would find them on whatever is
  * mounted at that time. */
-static bool job_opens(const struct job *j, const struct vm *vm, const struct volume *v)
+static bool job_opens_files(const struct job *j, const struct vm *vm, const struct volume *v)
 {
     if (j->kind == JOB_START || j->kind == JOB_RESTORE || j->kind == JOB_TAKE_OVER) {
-        return vm_is_on(vm, v);
+        return vm_uses_volume(vm, v);
     }
     return (j->kind == JOB_MIRROR || j->kind == JOB_COPY || j->kind == JOB_MAKE_DISKS ||
             j->kind == JOB_DELETE) &&
-           copy_is_on(vm->copy, v);
+           copy_involves_volume(vm->copy, v);
 }
 
 const struct vm *volume_being_opened(const struct state *s, const struct volume *v, uint32_t node)
@@ -114,7 +115,7 @@ const struct vm *volume_being_opened(const struct state *s, const struct volume 
         const struct vm *vm =
             j->node == node && job_row(j->kind)->subject == OF_VM ? state_vm(s, j->subject) : NULL;
 
-        if (vm != NULL && job_opens(j, vm, v)) {
+        if (vm != NULL && job_opens_files(j, vm, v)) {
             return vm;
         }
     }
@@ -128,7 +129,7 @@ const struct volume *copy_delays_mount(const struct state *s, const struct job *
     for (unsigned i = 0; vm != NULL && i < s->volumes && s->level >= IDENTITY_LEVEL; i++) {
         const struct volume *v = s->volume[i];
 
-        if (v->id.has_nonce && (v->online & NODE_BIT(j->node)) == 0 && job_opens(j, vm, v)) {
+        if (v->id.has_nonce && (v->online & NODE_BIT(j->node)) == 0 && job_opens_files(j, vm, v)) {
             return v;
         }
     }
@@ -140,7 +141,7 @@ bool volume_awaits_arrival(const struct state *s, const struct volume *v, uint32
     for (unsigned i = 0; i < s->vms && v->id.has_nonce; i++) {
         const struct claim *c = vm_claim(s->vm[i], node);
 
-        if (c != NULL && c->from != 0 && vm_is_on(s->vm[i], v)) {
+        if (c != NULL && c->from != 0 && vm_uses_volume(s->vm[i], v)) {
             return true;
         }
     }
@@ -152,7 +153,7 @@ int check_volumes_verified(struct apply *a, const struct vm *vm, uint32_t node)
     for (unsigned i = 0; i < vm->disks; i++) {
         const struct volume *v = vm_volume(a->s, vm->disk[i]);
 
-        if (v != NULL && volume_is_exclusive(v) && exclusive_comes_along(a, vm)) {
+        if (v != NULL && volume_is_exclusive(v) && exclusive_moves_with_vm(a, vm)) {
             continue; /* checked before the VM resumes (D13) */
         }
         /* The VM could start from a copy of its disks (D9). A copy may still be mounted on a node where

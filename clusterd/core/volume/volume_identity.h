@@ -66,15 +66,15 @@ bool nonce_is_due(const struct volume *v);
 /* Returns the lowest nonce that the node must find if it reads now. */
 uint64_t nonce_expected(const struct volume *v, uint32_t node);
 /* Whether this result of a read would change the state, and so must be reported. */
-bool nonce_is_news(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found);
+bool nonce_changes_state(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found);
 int apply_volume_nonce(struct apply *a);
 int apply_volume_unverified(struct apply *a);
 /* Closes the round without making its nonce current, so that no node is verified by it. */
 void nonce_abandon_round(struct volume *v);
 /* Records that the node sees different storage, and so cannot use the volume. */
-void identity_differs(struct apply *a, struct volume *v, uint32_t node);
+void identity_mark_different(struct apply *a, struct volume *v, uint32_t node);
 /* Clears the node's verification status, because it no longer has the volume mounted. */
-void identity_forget(struct volume *v, uint32_t node);
+void identity_clear_node(struct volume *v, uint32_t node);
 /* Cancels the retry delay of the volume's VMs whose starts have failed (L1). */
 void volume_retry_starts(struct apply *a, const struct volume *v);
 void describe_nonce(const struct event *e, const char *node, char *out, size_t size);
@@ -83,7 +83,7 @@ void describe_nonce(const struct event *e, const char *node, char *out, size_t s
 
 /* Whether the monitor result in e has identity data that the state lacks, because an older version did not
  * record it. */
-bool identity_is_news(const struct volume *v, const struct event *e);
+bool identity_changes_state(const struct volume *v, const struct event *e);
 /* Whether an operator has decided that this mount job accepts whatever storage it finds. */
 bool identity_accepts(const struct volume *v, const struct job *j);
 /* Applies a->e, the result of a job that mounts, unmounts or probes the volume. `first` means that the
@@ -93,7 +93,7 @@ void identity_job_ended(struct apply *a, struct volume *v, const struct job *j, 
  * instead (D8). */
 bool identity_is_other_storage(const struct event *e);
 /* Records what a successful start or monitor has reported. */
-void identity_learn(struct apply *a, struct volume *v);
+void identity_record_report(struct apply *a, struct volume *v);
 int cmd_volume_accept(struct apply *a);
 
 #endif

@@ -19,7 +19,7 @@ uint32_t nonce_writer(const struct volume *v)
 
 /* Returns the nodes whose read can still decide the open round. A verified node is awaited even if its
  * last read failed, because otherwise a writer on a copy would confirm its own nonce. */
-static node_set awaited(const struct volume *v)
+static node_set awaited_readers(const struct volume *v)
 {
     node_set readers = volume_verified(v) | (v->online & v->id.eligible & ~v->id.unknown);
 
@@ -33,7 +33,7 @@ bool nonce_is_due(const struct volume *v)
     if (v->id.writer == 0) {
         return (waiting & ~v->id.eligible) != 0 || (v->id.current == 0 && !v->id.full);
     }
-    return v->id.written && ((waiting & ~v->id.eligible) != 0 || awaited(v) == 0);
+    return v->id.written && ((waiting & ~v->id.eligible) != 0 || awaited_readers(v) == 0);
 }
 
 uint64_t nonce_expected(const struct volume *v, uint32_t node)
@@ -46,34 +46,34 @@ uint64_t nonce_expected(const struct volume *v, uint32_t node)
     /* One verified reader is enough unless it disagrees, so a round needs three journal entries in a
      * cluster of any size. */
     others = volume_usable(v) & ~NODE_BIT(v->id.writer);
-    return (awaited(v) & NODE_BIT(node)) != 0 &&
+    return (awaited_readers(v) & NODE_BIT(node)) != 0 &&
                    ((others & NODE_BIT(node)) == 0 || node == node_set_first(others) || v->id.dissent != 0)
                ? v->id.pending
                : v->id.current;
 }
 
-static bool confirms(const struct volume *v, uint32_t node, uint64_t found)
+static bool read_confirms_nonce(const struct volume *v, uint32_t node, uint64_t found)
 {
     return v->id.writer != 0 && v->id.writer != node && v->id.written && found >= v->id.pending;
 }
 
 /* Whether this read verifies the node: the nonce was announced after the node mounted the volume, and is
  * current now (D9). */
-static bool verifies(const struct volume *v, uint32_t node, uint64_t found)
+static bool read_verifies_node(const struct volume *v, uint32_t node, uint64_t found)
 {
     return (v->id.unverified & v->id.eligible & NODE_BIT(node)) != 0 && v->id.current >= v->id.pending &&
            found >= v->id.current;
 }
 
-bool nonce_is_news(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found)
+bool nonce_changes_state(const struct volume *v, uint32_t node, uint64_t expected, uint64_t found)
 {
     node_set bit = NODE_BIT(node);
 
     if (found < expected) {
         return ((v->id.different | v->id.dissent) & bit) == 0 || (v->id.unknown & bit) != 0;
     }
-    return ((v->id.unknown | v->id.different) & bit) != 0 || confirms(v, node, found) ||
-           verifies(v, node, found);
+    return ((v->id.unknown | v->id.different) & bit) != 0 || read_confirms_nonce(v, node, found) ||
+           read_verifies_node(v, node, found);
 }
 
 static void close_round(struct volume *v)
@@ -89,7 +89,7 @@ void nonce_abandon_round(struct volume *v)
     v->id.eligible = 0;
 }
 
-void identity_forget(struct volume *v, uint32_t node)
+void identity_clear_node(struct volume *v, uint32_t node)
 {
     node_set others = ~NODE_BIT(node);
 
@@ -104,12 +104,12 @@ void identity_forget(struct volume *v, uint32_t node)
 }
 
 /* The volume is not marked as lost on the node: different storage never moves a VM or fences a node. */
-void identity_differs(struct apply *a, struct volume *v, uint32_t node)
+void identity_mark_different(struct apply *a, struct volume *v, uint32_t node)
 {
     node_set bit = NODE_BIT(node);
 
     if (volume_is_exclusive(v)) { /* the volume stays mounted, and the node keeps its claim (D5) */
-        identity_forget(v, node);
+        identity_clear_node(v, node);
     } else {
         volume_forget(v, node);
         v->wait |= bit;
@@ -131,15 +131,15 @@ static void make_current(struct volume *v)
 }
 
 /* Closes the round if no second node has found the written nonce, and no node is left to read it. */
-static void settle(struct apply *a, struct volume *v)
+static void close_unconfirmed_round(struct apply *a, struct volume *v)
 {
     uint32_t writer = v->id.writer, dissenter = node_set_first(v->id.dissent);
 
-    if (writer == 0 || !v->id.written || awaited(v) != 0) {
+    if (writer == 0 || !v->id.written || awaited_readers(v) != 0) {
         return;
     }
     if (__builtin_popcountll(v->id.dissent) > 1) {
-        identity_differs(a, v, writer);
+        identity_mark_different(a, v, writer);
     } else if (dissenter != 0) {
         /* Two nodes disagree, and either may have the copy. No VM starts until two nodes agree again or an
          * operator decides (D9). */
@@ -147,7 +147,7 @@ static void settle(struct apply *a, struct volume *v)
         v->id.unverified |= NODE_BIT(writer);
         v->id.eligible = 0;
         v->id.disputed = true;
-        identity_differs(a, v, dissenter);
+        identity_mark_different(a, v, dissenter);
     } else if (v->id.disputed) {
         nonce_abandon_round(v);
     } else {
@@ -170,7 +170,7 @@ static int on_announce(struct apply *a, struct volume *v)
     return 0;
 }
 
-static bool is_its_round(const struct apply *a, const struct volume *v)
+static bool is_current_round(const struct apply *a, const struct volume *v)
 {
     return v->id.writer == a->e->node && v->id.pending == a->e->index;
 }
@@ -184,10 +184,10 @@ static void on_read(struct apply *a, struct volume *v)
     v->id.unknown &= ~bit;
     /* `expected` was on the storage before the read began. A later nonce may not have been. */
     if (found < expected && found < v->id.current) {
-        identity_differs(a, v, node);
+        identity_mark_different(a, v, node);
     } else if (found < expected && v->id.written && expected == v->id.pending) {
         if ((v->id.unverified & bit) != 0 && (volume_verified(v) & NODE_BIT(v->id.writer)) != 0) {
-            identity_differs(a, v, node);
+            identity_mark_different(a, v, node);
         } else {
             v->id.dissent |= bit;
         }
@@ -197,10 +197,10 @@ static void on_read(struct apply *a, struct volume *v)
             v->id.unverified |= bit;
             v->error[0] = '\0';
         }
-        if (confirms(v, node, found)) {
+        if (read_confirms_nonce(v, node, found)) {
             make_current(v);
         }
-        if (verifies(v, node, found)) {
+        if (read_verifies_node(v, node, found)) {
             v->id.unverified &= ~bit;
         }
     }
@@ -209,7 +209,7 @@ static void on_read(struct apply *a, struct volume *v)
 static void on_written(struct apply *a, struct volume *v)
 {
     if (a->e->id < v->id.current) {
-        identity_differs(a, v, a->e->node);
+        identity_mark_different(a, v, a->e->node);
     } else if (a->e->id > v->id.pending) {
         /* The storage has nonces that this journal does not know, after a forced quorum or because the volume
          * was added again. A copy may have them too, so the next round begins above them. */
@@ -244,7 +244,7 @@ void volume_retry_starts(struct apply *a, const struct volume *v)
     for (unsigned i = 0; i < a->s->vms; i++) {
         struct vm *vm = a->s->vm[i];
 
-        if (vm->claims == 0 && vm->wait && vm->wanted == WANT_RUNNING && vm_is_on(vm, v)) {
+        if (vm->claims == 0 && vm->wait && vm->wanted == WANT_RUNNING && vm_uses_volume(vm, v)) {
             vm->tries = 0;
             vm->wait = false;
         }
@@ -258,7 +258,7 @@ static int apply_step(struct apply *a, struct volume *v)
         return on_announce(a, v);
     case NONCE_WRITTEN:
     case NONCE_FULL:
-        if (!is_its_round(a, v)) {
+        if (!is_current_round(a, v)) {
             return reject(a, RC_REFUSED,
                           "the report is out of date, because this check of shared access to volume '%s' has "
                           "already ended",
@@ -282,7 +282,7 @@ static int apply_step(struct apply *a, struct volume *v)
     case NONCE_STEPS:
         break;
     }
-    settle(a, v);
+    close_unconfirmed_round(a, v);
     return 0;
 }
 
@@ -326,11 +326,11 @@ int apply_volume_unverified(struct apply *a)
     if (v == NULL || !v->id.has_nonce || node == 0 || (v->online & ~v->id.different & NODE_BIT(node)) == 0) {
         return reject(a, RC_REFUSED, "volume '%s' is not online on node %u", a->e->subject, node);
     }
-    identity_forget(v, node);
+    identity_clear_node(v, node);
     v->id.unverified |= NODE_BIT(node);
     v->id.unknown |= NODE_BIT(node);
     text_copy(v->id.error, sizeof v->id.error, "the node cannot write its journal");
-    settle(a, v);
+    close_unconfirmed_round(a, v);
     return 0;
 }
 

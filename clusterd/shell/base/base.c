@@ -42,7 +42,7 @@ void base_fail_read(struct base *b, const char *what, uint64_t index, const stru
               what, (unsigned long long)index, err->msg, err->hint);
 }
 
-void base_clock(struct base *b)
+void base_update_time(struct base *b)
 {
     uint64_t now = b->p.clock.now_ms(b->p.clock.ctx);
 
@@ -60,7 +60,7 @@ void base_refuse_newer(const struct base *b, unsigned level, struct err *err)
                        level, b->cfg.feature_level);
 }
 
-void base_put(struct base *b, struct event *e, const char *key, const char *fmt, ...)
+void base_event_put(struct base *b, struct event *e, const char *key, const char *fmt, ...)
 {
     char value[EVENT_VALUE_MAX + 1];
     va_list ap;

@@ -28,11 +28,11 @@ void base_fail(struct base *b, const char *fmt, ...) __attribute__((format(print
  * (A13). */
 void base_fail_read(struct base *b, const char *what, uint64_t index, const struct err *err);
 /* Updates b->now from the clock, and detects stalls. */
-void base_clock(struct base *b);
+void base_update_time(struct base *b);
 /* Sets err to report data written at a feature level that this daemon does not support (A13). */
 void base_refuse_newer(const struct base *b, unsigned level, struct err *err);
 /* Adds a required key-value pair to an event. Calls base_fail() if memory runs out. */
-void base_put(struct base *b, struct event *e, const char *key, const char *fmt, ...)
+void base_event_put(struct base *b, struct event *e, const char *key, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
 #endif

@@ -1,50 +1,50 @@
 #include "shell/base/local_state.h"
 
-#define WELL_MS 500 /* a healthy coordinator sends heartbeats more often */
+#define COORDINATOR_FRESH_MS 500 /* a healthy coordinator sends heartbeats more often */
 
 #define MANY_ADDITIONS   16
 #define ADDITIONS_GAP_MS 3000
 
-void replica_fini(struct replica *r)
+void local_state_fini(struct local_state *r)
 {
     journal_free(r->j);
     state_free(r->st);
     state_free(r->known);
 }
 
-const struct node *replica_self(const struct replica *r)
+const struct node *local_state_self(const struct local_state *r)
 {
     const struct node *n = state_node(r->st, r->base->cfg.self);
 
     return n != NULL && n->session == r->base->cfg.session ? n : NULL;
 }
 
-bool replica_is_current(const struct replica *r)
+bool local_state_is_current(const struct local_state *r)
 {
     return journal_is_open(r->j) && journal_heard_lately(r->j, r->base->now) && !r->rebuild &&
            r->applied >= journal_heard_commit(r->j);
 }
 
-bool replica_is_led(const struct replica *r)
+bool local_state_has_coordinator(const struct local_state *r)
 {
     uint64_t slack = journal_is_coordinator(r->j) ? journal_slack_ms(r->j) : 0;
 
-    return journal_is_open(r->j) && r->base->now < journal_heard_ms(r->j) + WELL_MS + slack;
+    return journal_is_open(r->j) && r->base->now < journal_heard_ms(r->j) + COORDINATOR_FRESH_MS + slack;
 }
 
-bool replica_leads(const struct replica *r)
+bool local_state_is_coordinator(const struct local_state *r)
 {
     return journal_is_coordinator(r->j) && journal_is_open(r->j) && !r->rebuild && r->st->term == r->term;
 }
 
-const char *replica_node_name(const struct replica *r, uint32_t id)
+const char *local_state_node_name(const struct local_state *r, uint32_t id)
 {
     const struct node *n = state_node(r->st, id);
 
     return n != NULL ? n->name : "";
 }
 
-bool replica_has_member(const struct replica *r, uint32_t node)
+bool local_state_has_member(const struct local_state *r, uint32_t node)
 {
     const struct journal_members *m = journal_members(r->j);
 
@@ -56,7 +56,7 @@ bool replica_has_member(const struct replica *r, uint32_t node)
     return false;
 }
 
-bool replica_is_removed(const struct replica *r)
+bool local_state_is_removed(const struct local_state *r)
 {
     bool removed = false;
 
@@ -71,7 +71,7 @@ bool replica_is_removed(const struct replica *r)
     return removed;
 }
 
-unsigned replica_votes(const struct replica *r, node_set nodes, unsigned *all)
+unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *all)
 {
     const struct journal_members *m = journal_members(r->j);
     unsigned votes = 0;
@@ -88,13 +88,13 @@ unsigned replica_votes(const struct replica *r, node_set nodes, unsigned *all)
     return votes;
 }
 
-bool replica_renew(struct replica *r, struct state *fresh, uint64_t index)
+bool local_state_replace(struct local_state *r, struct state *fresh, uint64_t index)
 {
     if (fresh == NULL) {
         base_fail(r->base, "out of memory");
         return false;
     }
-    replica_keep(r, r->st, fresh);
+    local_state_keep_if_newer(r, r->st, fresh);
     r->st = fresh;
     r->applied = index;
     r->rebuild = false;
@@ -102,7 +102,7 @@ bool replica_renew(struct replica *r, struct state *fresh, uint64_t index)
     return true;
 }
 
-void replica_keep(struct replica *r, struct state *old, const struct state *fresh)
+void local_state_keep_if_newer(struct local_state *r, struct state *old, const struct state *fresh)
 {
     if (r->known == NULL && old->index > fresh->index) {
         r->known = old;
@@ -111,20 +111,20 @@ void replica_keep(struct replica *r, struct state *old, const struct state *fres
     }
 }
 
-const struct state *replica_known(const struct replica *r)
+const struct state *local_state_last_known(const struct local_state *r)
 {
     return r->known != NULL ? r->known : r->st;
 }
 
-void replica_forget(struct replica *r)
+void local_state_drop_last_known(struct local_state *r)
 {
-    if (r->known != NULL && (replica_is_current(r) || r->st->index >= r->known->index)) {
+    if (r->known != NULL && (local_state_is_current(r) || r->st->index >= r->known->index)) {
         state_free(r->known);
         r->known = NULL;
     }
 }
 
-void replica_count_additions(struct replica *r, const struct event *e)
+void local_state_count_vm_adds(struct local_state *r, const struct event *e)
 {
     if (e->kind == EV_CMD_VM_ADD) {
         r->additions = r->base->now < r->added_ms + ADDITIONS_GAP_MS ? r->additions + 1 : 1;
@@ -134,7 +134,7 @@ void replica_count_additions(struct replica *r, const struct event *e)
     }
 }
 
-uint64_t replica_adding_until_ms(const struct replica *r)
+uint64_t local_state_bulk_add_end_ms(const struct local_state *r)
 {
     uint64_t until = r->added_ms + ADDITIONS_GAP_MS;
 

@@ -9,7 +9,7 @@
 #include "shell/base/base.h"
 
 /* Callbacks that notify the higher shell modules of journal changes. */
-struct listener {
+struct state_listener {
     void *ctx;
     /* An entry was applied, or rejected (a->rc). */
     void (*applied)(void *ctx, const struct event *e, const struct applied *a);
@@ -19,9 +19,9 @@ struct listener {
     void (*changed)(void *ctx, bool new_term);
 };
 
-struct replica {
+struct local_state {
     struct base *base;
-    struct listener listener;
+    struct state_listener listener;
     struct journal *j;    /* owned */
     struct state *st;     /* owned */
     uint64_t applied;     /* index of the last applied entry of any kind */
@@ -37,42 +37,42 @@ struct replica {
     uint64_t added_ms;    /* when the last addition was applied */
 };
 
-void replica_fini(struct replica *r);
+void local_state_fini(struct local_state *r);
 /* Returns this node's entry in the state, or NULL if the state does not have this daemon's session yet. */
-const struct node *replica_self(const struct replica *r);
+const struct node *local_state_self(const struct local_state *r);
 /* Returns true if jobs may start (C2): the term is open, the coordinator was in contact within the
  * election timeout, and all entries known to be committed are applied. */
-bool replica_is_current(const struct replica *r);
+bool local_state_is_current(const struct local_state *r);
 /* Returns true if a term is open and its coordinator was in contact very recently. This is stricter than
  * the journal, which on slow disks tolerates a hung coordinator for longer than S2 allows. */
-bool replica_is_led(const struct replica *r);
+bool local_state_has_coordinator(const struct local_state *r);
 /* Returns true if this node is the coordinator, and its term is open and applied. */
-bool replica_leads(const struct replica *r);
+bool local_state_is_coordinator(const struct local_state *r);
 /* Tracks bulk additions of VMs. Call it for each applied entry. */
-void replica_count_additions(struct replica *r, const struct event *e);
+void local_state_count_vm_adds(struct local_state *r, const struct event *e);
 /* While many VMs are being added, returns the time when the batch counts as complete; otherwise 0. Checks
  * of new VMs wait until then, so that a node does not run its agents once per VM. */
-uint64_t replica_adding_until_ms(const struct replica *r);
+uint64_t local_state_bulk_add_end_ms(const struct local_state *r);
 /* Returns "" for an unknown node. */
-const char *replica_node_name(const struct replica *r, uint32_t node);
+const char *local_state_node_name(const struct local_state *r, uint32_t node);
 /* Returns true if the node is a journal member. Only members' proposals are accepted (A9). */
-bool replica_has_member(const struct replica *r, uint32_t node);
+bool local_state_has_member(const struct local_state *r, uint32_t node);
 /* Returns true if an operator has removed this node and has not added it again. */
-bool replica_is_removed(const struct replica *r);
+bool local_state_is_removed(const struct local_state *r);
 /* Returns the votes of the members in `nodes`, and stores the total in *all (A9). The witness's vote is
  * included if `nodes` is not empty and this partition may have that vote (A12). */
-unsigned replica_votes(const struct replica *r, node_set nodes, unsigned *all);
+unsigned local_state_count_votes(const struct local_state *r, node_set nodes, unsigned *all);
 /* Replaces the state with `fresh`, the state after entry `index`, and takes ownership. NULL means out of
  * memory: the shell fails and false is returned. */
-bool replica_renew(struct replica *r, struct state *fresh, uint64_t index);
+bool local_state_replace(struct local_state *r, struct state *fresh, uint64_t index);
 /* Takes ownership of the old state, and keeps it as r->known if it is newer than `fresh`. */
-void replica_keep(struct replica *r, struct state *old, const struct state *fresh);
+void local_state_keep_if_newer(struct local_state *r, struct state *old, const struct state *fresh);
 /*
  * Returns the newest state that this node has had, to look up its VMs and no_quorum_timeout_ms. After its
  * journal is set aside, a node starts with an empty state while its VMs keep running.
  */
-const struct state *replica_known(const struct replica *r);
+const struct state *local_state_last_known(const struct local_state *r);
 /* Frees r->known once the applied state has caught up with it, or with the majority. */
-void replica_forget(struct replica *r);
+void local_state_drop_last_known(struct local_state *r);
 
 #endif

@@ -93,7 +93,7 @@ void outbox_repeat(struct outbox *out, const void *data, size_t len)
     send_tracked(out, data, len, hash);
 }
 
-uint64_t outbox_returned(struct outbox *out, const void *data, size_t len)
+uint64_t outbox_note_delivered(struct outbox *out, const void *data, size_t len)
 {
     uint64_t hash = hash_of(data, len);
 
@@ -109,7 +109,7 @@ uint64_t outbox_returned(struct outbox *out, const void *data, size_t len)
     return 0;
 }
 
-void outbox_forget(struct outbox *out)
+void outbox_reset_tracking(struct outbox *out)
 {
     out->in_flights = 0;
 }

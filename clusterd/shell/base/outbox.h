@@ -11,10 +11,10 @@ enum shell_message_type {
     SHELL_PROGRESS,     /* u8 format, u64 op, u32 millionths */
     SHELL_DIGEST,       /* u8 format, u64 term, u64 index, hash of the state after that entry (A14) */
     SHELL_OBSERVE,      /* u8 format: the sender is in observer mode (A15) */
-    SHELL_AILS,         /* u8 format, u8 bits of enum ailment: the sender's health problems */
+    SHELL_AILS,         /* u8 format, u8 bits of enum health_problem: the sender's health problems */
     SHELL_BYTES,        /* u8 format, u64 op, u64 remaining, u64 total: bytes to copy */
     SHELL_ASK,          /* u8 format, u32 to, u64 id, u32 ms, str action, str request (remote.h) */
-    SHELL_TELL,         /* u8 format, u32 to, u64 id, u8 enum remote_word, u32 number, blob */
+    SHELL_TELL,         /* u8 format, u32 to, u64 id, u8 enum remote_reply_kind, u32 number, blob */
     SHELL_STORAGE,      /* u8 format, str volume: the sender now has its storage, so retry the mount */
     SHELL_PULSE,        /* u8 format, u64 session, u64 time, u8 leads, u64 hash of the members, then for each
                            answered node u32 id, u64 session, u64 time (pulse.h) */
@@ -51,9 +51,9 @@ void outbox_repeat(struct outbox *out, const void *data, size_t len);
 void outbox_flush(struct outbox *out);
 /* Records the delivery of this node's own message. Returns the round trip time, or 0 if the message was
  * not tracked. */
-uint64_t outbox_returned(struct outbox *out, const void *data, size_t len);
+uint64_t outbox_note_delivered(struct outbox *out, const void *data, size_t len);
 /* Stops tracking the messages in flight. Call it after a membership change, when they may be lost or
  * delayed by a dead host. */
-void outbox_forget(struct outbox *out);
+void outbox_reset_tracking(struct outbox *out);
 
 #endif

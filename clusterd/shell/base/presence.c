@@ -3,50 +3,52 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOK_MS   1000  /* interval of checks and health reports, as in observer.c */
-#define AILS_MS   5000  /* a problem counts after this time, and expires this long after its last report */
+#define CHECK_INTERVAL_MS 1000 /* interval of checks and health reports, as in observer.c */
+#define UNHEALTHY_MS                                                                                         \
+    5000                /* a problem counts after this time, and expires this long after its last report     \
+                         */
 #define LATE_MS   30000 /* wait for an inventory, which normally arrives within a second */
 #define BACK_MS   5000  /* shorter wait for a lost node that returns, because its VMs may be down */
 #define SILENT_MS 60000 /* longer than a disk hang and reset can block a daemon */
 #define HELD_MS   1500  /* own messages return sooner, unless corosync is forming a ring */
 #define PROOF_MS  250   /* after a gap, the next message is sent this soon to confirm the ring (S2) */
-#define DEAF_MS   3000  /* without an open term, say_ailments() sends every second */
+#define DEAF_MS   3000  /* without an open term, send_health_report() sends every second */
 #define BEAT_MS   2000  /* nodes write their witness heartbeat several times a second */
 #define LAST_MS   500   /* a dead host's last heartbeat is read within this time after it leaves the ring */
 #define ALONE_MS  2000  /* corosync's quorum flag lags behind each ring change */
 
 /* ---- this node ---- */
 
-/* Tracks since when a condition holds. Returns true once it has held for AILS_MS. */
-static bool lasts(const struct presence *p, uint64_t *since_ms, bool is_so)
+/* Tracks since when a condition holds. Returns true once it has held for UNHEALTHY_MS. */
+static bool condition_has_lasted(const struct presence *p, uint64_t *since_ms, bool is_so)
 {
     *since_ms = !is_so ? 0 : *since_ms != 0 ? *since_ms : p->base->now;
-    return is_so && p->base->now >= *since_ms + AILS_MS;
+    return is_so && p->base->now >= *since_ms + UNHEALTHY_MS;
 }
 
-static void say_ailments(struct presence *p, bool blind, bool unstored)
+static void send_health_report(struct presence *p, bool blind, bool unstored)
 {
     uint8_t text[] = {SHELL_AILS, SHELL_MESSAGE_FORMAT, 0};
 
-    if (lasts(p, &p->blind_ms, blind)) {
+    if (condition_has_lasted(p, &p->blind_ms, blind)) {
         text[2] |= 1u << AIL_BLIND;
     }
-    if (lasts(p, &p->unstored_ms, unstored)) {
+    if (condition_has_lasted(p, &p->unstored_ms, unstored)) {
         text[2] |= 1u << AIL_UNSTORED;
     }
     /* Without coordinator traffic, send the report anyway to test whether corosync delivers messages (S2). */
-    if (text[2] != 0 || !replica_is_led(p->replica)) {
+    if (text[2] != 0 || !local_state_has_coordinator(p->local)) {
         outbox_repeat(p->outbox, text, sizeof text);
     }
 }
 
 /* ---- all nodes ---- */
 
-static bool said(const struct presence *p, uint32_t node, enum ailment what)
+static bool has_reported_problem(const struct presence *p, uint32_t node, enum health_problem what)
 {
     uint64_t ms = p->peer[node].said_ms[what];
 
-    return ms != 0 && p->base->now < ms + AILS_MS;
+    return ms != 0 && p->base->now < ms + UNHEALTHY_MS;
 }
 
 /* Returns true if the node's daemon has been silent for SILENT_MS. Only a daemon that sends messages
@@ -62,13 +64,13 @@ static bool is_silent(const struct presence *p, uint32_t node)
 }
 
 /* Returns true if a present node has taken too long to join or to report its VMs in this term (C3, N1). */
-static bool is_late(struct presence *p, uint32_t node)
+static bool inventory_is_overdue(struct presence *p, uint32_t node)
 {
-    const struct node *n = state_node(p->replica->st, node);
+    const struct node *n = state_node(p->local->st, node);
     uint64_t *since = &p->peer[node].unsaid_ms;
     bool lost = n != NULL && n->state == NODE_UNCLEAN;
     bool unsaid = n != NULL && (lost || n->state == NODE_JOINING ||
-                                (n->state == NODE_ONLINE && n->inventory_term != p->replica->st->term));
+                                (n->state == NODE_ONLINE && n->inventory_term != p->local->st->term));
 
     *since = !unsaid ? 0 : *since != 0 ? *since : p->base->now;
     return unsaid && p->base->now >= *since + (lost ? BACK_MS : LATE_MS);
@@ -76,18 +78,18 @@ static bool is_late(struct presence *p, uint32_t node)
 
 /* Returns the nodes not seen since quorum was regained, during the grace period. Their switch port or host
  * may just be slower. */
-static node_set coming(const struct presence *p)
+static node_set nodes_expected_back(const struct presence *p)
 {
     uint64_t since = p->gathered_ms;
 
-    return since != 0 && p->base->now < since + p->replica->st->opt.restart_grace_ms ? ~p->seen : 0;
+    return since != 0 && p->base->now < since + p->local->st->opt.restart_grace_ms ? ~p->seen : 0;
 }
 
 /* Returns true if the node's clusterd was stopped deliberately (N2). This stays true for restart_grace_ms
  * after its corosync stops, because an upgrade restarts corosync too. */
-static bool is_stopped(struct presence *p, uint32_t node)
+static bool was_stopped_cleanly(struct presence *p, uint32_t node)
 {
-    const struct node *n = state_node(p->replica->st, node);
+    const struct node *n = state_node(p->local->st, node);
     uint64_t *gone = &p->peer[node].gone_ms;
 
     if ((p->ring & NODE_BIT(node)) != 0) {
@@ -98,15 +100,15 @@ static bool is_stopped(struct presence *p, uint32_t node)
         p->peer[node].gone_wall_ms = p->base->p.clock.wall_ms(p->base->p.clock.ctx);
     }
     return n != NULL && n->stopped &&
-           (*gone == 0 || p->base->now < *gone + p->replica->st->opt.restart_grace_ms);
+           (*gone == 0 || p->base->now < *gone + p->local->st->opt.restart_grace_ms);
 }
 
 /* Finds the nodes that write to the witness, and those that still do so after leaving the ring (A12). */
-static void look_at_witness(struct presence *p, struct world *w)
+static void check_witness_heartbeats(struct presence *p, struct world *w)
 {
     struct journal_witness_status s;
 
-    journal_witness_status(p->replica->j, &s);
+    journal_witness_status(p->local->j, &s);
     p->writing = w->beating = 0;
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         uint64_t gone = p->peer[id].gone_ms;
@@ -119,34 +121,33 @@ static void look_at_witness(struct presence *p, struct world *w)
 }
 
 /* Returns true during quiet_hours, by this host's local time. */
-static bool is_quiet(const struct presence *p)
+static bool in_quiet_hours(const struct presence *p)
 {
     const struct clock_port *c = &p->base->p.clock;
     unsigned minute = c->minute != NULL ? c->minute(c->ctx) : (unsigned)(c->wall_ms(c->ctx) / 60000 % 1440);
 
-    return hours_have(p->replica->st->opt.quiet_hours, minute);
+    return hours_have(p->local->st->opt.quiet_hours, minute);
 }
 
-static void look(struct presence *p, struct world *w)
+static void compute_world(struct presence *p, struct world *w)
 {
     w->present = w->stopped = w->observing = w->blind = w->unstored = w->late = w->barred = 0;
     w->ring = p->ring;
-    w->coming = coming(p);
+    w->coming = nodes_expected_back(p);
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         node_set bit = NODE_BIT(id);
 
-        w->stopped |= is_stopped(p, id) ? bit : 0;
+        w->stopped |= was_stopped_cleanly(p, id) ? bit : 0;
         if ((p->group & bit) == 0) {
             p->peer[id].unsaid_ms = 0;
             continue;
         }
-        if (is_late(p, id)) {
-            *(node_barred_by(p->replica->st, &p->replica->st->node[id]) != NULL ? &w->barred : &w->late) |=
-                bit;
+        if (inventory_is_overdue(p, id)) {
+            *(node_barred_by(p->local->st, &p->local->st->node[id]) != NULL ? &w->barred : &w->late) |= bit;
         }
-        w->blind |= said(p, id, AIL_BLIND) ? bit : 0;
-        w->unstored |= said(p, id, AIL_UNSTORED) ? bit : 0;
-        if (said(p, id, AIL_OBSERVING)) {
+        w->blind |= has_reported_problem(p, id, AIL_BLIND) ? bit : 0;
+        w->unstored |= has_reported_problem(p, id, AIL_UNSTORED) ? bit : 0;
+        if (has_reported_problem(p, id, AIL_OBSERVING)) {
             w->observing |= bit; /* an observer does not count as present */
         } else if (!is_silent(p, id)) {
             w->present |= bit;
@@ -154,12 +155,12 @@ static void look(struct presence *p, struct world *w)
     }
     w->late &= w->present;
     w->barred &= w->present;
-    w->quiet = is_quiet(p);
-    look_at_witness(p, w);
+    w->quiet = in_quiet_hours(p);
+    check_witness_heartbeats(p, w);
 }
 
 /* Logs each health problem once, when it begins. `status` shows it for as long as it lasts. */
-static void log_news(struct presence *p, const struct world *w)
+static void log_health_changes(struct presence *p, const struct world *w)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const char *ails = core_ailment(w, id);
@@ -176,7 +177,7 @@ static void log_news(struct presence *p, const struct world *w)
     }
 }
 
-static bool is_same(const struct world *a, const struct world *b)
+static bool worlds_are_equal(const struct world *a, const struct world *b)
 {
     return a->witness == b->witness && a->quiet == b->quiet &&
            memcmp(a, b, offsetof(struct world, witness)) == 0;
@@ -189,16 +190,16 @@ bool presence_consider(struct presence *p, bool blind, bool unstored)
     if (p->base->now < p->look_ms) {
         return false;
     }
-    if (p->base->now >= p->said_ms + LOOK_MS) {
+    if (p->base->now >= p->said_ms + CHECK_INTERVAL_MS) {
         p->said_ms = p->base->now;
-        say_ailments(p, blind, unstored);
+        send_health_report(p, blind, unstored);
     }
-    p->look_ms = p->said_ms + LOOK_MS; /* an extra check does not delay the next report */
-    look(p, &w);
-    if (is_same(&w, &p->world)) {
+    p->look_ms = p->said_ms + CHECK_INTERVAL_MS; /* an extra check does not delay the next report */
+    compute_world(p, &w);
+    if (worlds_are_equal(&w, &p->world)) {
         return false;
     }
-    log_news(p, &w);
+    log_health_changes(p, &w);
     p->world = w;
     return true;
 }
@@ -210,7 +211,7 @@ uint64_t presence_next_ms(const struct presence *p)
 
 /* ---- input ---- */
 
-void presence_view(struct presence *p, node_set group, node_set ring, bool quorate)
+void presence_on_membership(struct presence *p, node_set group, node_set ring, bool quorate)
 {
     if (quorate && !p->quorate && p->base->now >= p->alone_ms + ALONE_MS) {
         p->gathered_ms = p->base->now;
@@ -229,12 +230,12 @@ void presence_view(struct presence *p, node_set group, node_set ring, bool quora
     p->quorate = quorate;
     p->formed_ms = p->base->now;
     p->look_ms = 0;
-    if (!journal_is_large(p->replica->j)) { /* a large cluster can have many changes in a row */
-        p->said_ms = 0;                     /* report immediately in a new ring */
+    if (!journal_is_large(p->local->j)) { /* a large cluster can have many changes in a row */
+        p->said_ms = 0;                   /* report immediately in a new ring */
     }
 }
 
-void presence_heard(struct presence *p, uint32_t node)
+void presence_note_message(struct presence *p, uint32_t node)
 {
     if (node >= 1 && node <= NODES_MAX) {
         if (is_silent(p, node)) {
@@ -242,20 +243,20 @@ void presence_heard(struct presence *p, uint32_t node)
         }
         if (node == p->base->cfg.self && p->base->now > p->peer[node].heard_ms + HELD_MS) {
             p->steady_ms = p->base->now;
-            p->said_ms = p->base->now + PROOF_MS - LOOK_MS;
+            p->said_ms = p->base->now + PROOF_MS - CHECK_INTERVAL_MS;
             if (p->look_ms != 0) { /* do not postpone a check that is already due (A15) */
-                p->look_ms = p->said_ms + LOOK_MS;
+                p->look_ms = p->said_ms + CHECK_INTERVAL_MS;
             }
         }
         p->peer[node].heard_ms = p->word_ms = p->base->now;
     }
 }
 
-void presence_ails(struct presence *p, uint32_t node, unsigned what)
+void presence_note_unhealthy(struct presence *p, uint32_t node, unsigned what)
 {
-    for (int ail = 0; ail < AILMENTS && node >= 1 && node <= NODES_MAX; ail++) {
+    for (int ail = 0; ail < HEALTH_PROBLEMS && node >= 1 && node <= NODES_MAX; ail++) {
         if ((what & 1u << ail) != 0) {
-            p->look_ms = said(p, node, (enum ailment)ail) ? p->look_ms : 0;
+            p->look_ms = has_reported_problem(p, node, (enum health_problem)ail) ? p->look_ms : 0;
             p->peer[node].said_ms[ail] = p->base->now;
         }
     }
@@ -296,27 +297,27 @@ void presence_fini(struct presence *p)
 
 /* ---- queries ---- */
 
-bool presence_is_deaf(const struct presence *p)
+bool presence_delivery_is_stuck(const struct presence *p)
 {
     uint64_t last = p->peer[p->base->cfg.self].heard_ms;
 
     last = last > p->formed_ms ? last : p->formed_ms;
     last = last > p->base->awake_ms ? last : p->base->awake_ms;
-    return p->quorate && !journal_is_open(p->replica->j) &&
+    return p->quorate && !journal_is_open(p->local->j) &&
            p->base->now > last + p->base->p.msg.ring_ms(p->base->p.msg.ctx) + DEAF_MS;
 }
 
-const struct err *presence_refusal(const struct presence *p, uint32_t node)
+const struct err *presence_join_refusal(const struct presence *p, uint32_t node)
 {
     return node <= NODES_MAX && (p->group & NODE_BIT(node)) != 0 ? p->peer[node].refusal : NULL;
 }
 
 void presence_world(const struct presence *p, struct world *w)
 {
-    const struct journal_members *m = journal_members(p->replica->j);
+    const struct journal_members *m = journal_members(p->local->j);
 
     *w = p->world;
-    w->witness = !journal_members_settled(p->replica->j);
+    w->witness = !journal_members_settled(p->local->j);
     for (size_t i = 0; i < m->n; i++) {
         if (m->v[i].kind == JOURNAL_NODE && m->v[i].node <= NODES_MAX) {
             w->members |= NODE_BIT(m->v[i].node);

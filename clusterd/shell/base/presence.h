@@ -10,16 +10,16 @@
 #include "shell/base/outbox.h"
 #include "shell/base/local_state.h"
 
-enum ailment { /* health problems that a node reports every second while they last */
-               AIL_OBSERVING,
-               AIL_BLIND,
-               AIL_UNSTORED,
-               AILMENTS
+enum health_problem { /* health problems that a node reports every second while they last */
+                      AIL_OBSERVING,
+                      AIL_BLIND,
+                      AIL_UNSTORED,
+                      HEALTH_PROBLEMS
 };
 
 struct presence {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct outbox *outbox;
 
     /* Reported by corosync. */
@@ -34,13 +34,13 @@ struct presence {
     /* Derived from the above. */
     struct world world; /* presence_world() adds the journal's members */
     struct {
-        uint64_t came_ms;           /* when the node joined the group */
-        uint64_t heard_ms;          /* when its last message arrived */
-        uint64_t said_ms[AILMENTS]; /* when its current daemon last reported each problem, or 0 */
-        uint64_t unsaid_ms;         /* since when it has been present without an inventory, or 0 */
-        uint64_t gone_ms;           /* when it left the ring; 0 while it is in the ring */
-        int64_t gone_wall_ms;       /* the same in wall clock time, for display */
-        struct err *refusal;        /* owned; why its last EV_NODE_UP was rejected, or NULL */
+        uint64_t came_ms;                  /* when the node joined the group */
+        uint64_t heard_ms;                 /* when its last message arrived */
+        uint64_t said_ms[HEALTH_PROBLEMS]; /* when its current daemon last reported each problem, or 0 */
+        uint64_t unsaid_ms;                /* since when it has been present without an inventory, or 0 */
+        uint64_t gone_ms;                  /* when it left the ring; 0 while it is in the ring */
+        int64_t gone_wall_ms;              /* the same in wall clock time, for display */
+        struct err *refusal;               /* owned; why its last EV_NODE_UP was rejected, or NULL */
     } peer[NODES_MAX + 1];
     node_set writing;               /* nodes whose heartbeat on the witness advances (A12) */
     uint64_t look_ms, said_ms;      /* the next check; this node's last health report */
@@ -52,17 +52,17 @@ void presence_fini(struct presence *p);
  * does not respond, `unstored` that the journal cannot be written. Returns true if the world has changed. */
 bool presence_consider(struct presence *p, bool blind, bool unstored);
 uint64_t presence_next_ms(const struct presence *p);
-void presence_view(struct presence *p, node_set group, node_set ring, bool quorate);
-void presence_heard(struct presence *p, uint32_t node);
-/* Records a node's health report; `what` holds bits of enum ailment. */
-void presence_ails(struct presence *p, uint32_t node, unsigned what);
+void presence_on_membership(struct presence *p, node_set group, node_set ring, bool quorate);
+void presence_note_message(struct presence *p, uint32_t node);
+/* Records a node's health report; `what` holds bits of enum health_problem. */
+void presence_note_unhealthy(struct presence *p, uint32_t node, unsigned what);
 void presence_applied(struct presence *p, const struct event *e, const struct applied *a);
 /* Returns true if corosync claims quorum but delivers no messages, not even this node's own. corosync then
  * keeps forming new rings, which happens when the nodes' node lists differ (A9). */
-bool presence_is_deaf(const struct presence *p);
+bool presence_delivery_is_stuck(const struct presence *p);
 /* Returns why a present node's last EV_NODE_UP was rejected, or NULL if it was not. The result is
  * borrowed. */
-const struct err *presence_refusal(const struct presence *p, uint32_t node);
+const struct err *presence_join_refusal(const struct presence *p, uint32_t node);
 void presence_world(const struct presence *p, struct world *w);
 
 #endif

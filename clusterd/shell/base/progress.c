@@ -6,11 +6,11 @@
 
 #include "common/buf.h"
 
-#define PROGRESS_MS 500 /* minimum interval between multicasts for one operation */
-#define RATE_LOOKS  16  /* number of samples in the moving average of the rate */
+#define PROGRESS_MS  500 /* minimum interval between multicasts for one operation */
+#define RATE_SAMPLES 16  /* number of samples in the moving average of the rate */
 
 /* Returns the operation's slot. A new operation takes over the least recently updated slot. */
-static unsigned slot_of(struct progress *p, uint64_t op)
+static unsigned find_or_take_slot(struct progress *p, uint64_t op)
 {
     unsigned slot = 0;
 
@@ -34,7 +34,7 @@ static void note_change(struct progress *p, unsigned slot, bool changed)
     }
 }
 
-static void send(struct progress *p, struct buf *b)
+static void send_and_free(struct progress *p, struct buf *b)
 {
     if (!b->failed) {
         outbox_send(p->outbox, b->data, b->len);
@@ -44,7 +44,7 @@ static void send(struct progress *p, struct buf *b)
 
 void progress_note(struct progress *p, uint64_t op, double fraction, bool tell)
 {
-    unsigned slot = slot_of(p, op);
+    unsigned slot = find_or_take_slot(p, op);
     struct buf b = BUF_INIT;
 
     if (tell && p->last[slot].ms != 0 && p->base->now < p->last[slot].ms + PROGRESS_MS && fraction < 1) {
@@ -59,13 +59,13 @@ void progress_note(struct progress *p, uint64_t op, double fraction, bool tell)
         buf_u8(&b, SHELL_MESSAGE_FORMAT);
         buf_u64(&b, op);
         buf_u32(&b, (uint32_t)(fraction * 1e6));
-        send(p, &b);
+        send_and_free(p, &b);
     }
 }
 
 /* Updates the copy rate as a moving average, so that the expected end does not jump. Guest writes increase
  * the total. If fewer bytes are done than before, a new disk or pass has begun, and the average restarts. */
-static void measure(struct progress *p, unsigned slot, uint64_t remaining, uint64_t total)
+static void update_copy_rate(struct progress *p, unsigned slot, uint64_t remaining, uint64_t total)
 {
     struct progress_bytes *was = &p->last[slot].bytes;
     uint64_t ms = p->base->now - p->last[slot].bytes_ms, done = total - remaining,
@@ -76,21 +76,21 @@ static void measure(struct progress *p, unsigned slot, uint64_t remaining, uint6
         p->last[slot].looks = 0;
         return;
     }
-    p->last[slot].looks += p->last[slot].looks < RATE_LOOKS;
+    p->last[slot].looks += p->last[slot].looks < RATE_SAMPLES;
     rate += ((double)(done - before) * 1000 / (double)ms - rate) / p->last[slot].looks;
     was->rate = (uint64_t)rate;
 }
 
 void progress_note_bytes(struct progress *p, uint64_t op, uint64_t remaining, uint64_t total, bool tell)
 {
-    unsigned slot = slot_of(p, op);
+    unsigned slot = find_or_take_slot(p, op);
     struct buf b = BUF_INIT;
 
     if (tell && p->last[slot].bytes_ms != 0 && p->base->now < p->last[slot].bytes_ms + PROGRESS_MS) {
         return;
     }
     note_change(p, slot, remaining != p->last[slot].bytes.remaining || total != p->last[slot].bytes.total);
-    measure(p, slot, remaining, total);
+    update_copy_rate(p, slot, remaining, total);
     p->last[slot].bytes.remaining = remaining;
     p->last[slot].bytes.total = total;
     p->last[slot].bytes_ms = p->last[slot].ms = p->base->now;
@@ -100,13 +100,13 @@ void progress_note_bytes(struct progress *p, uint64_t op, uint64_t remaining, ui
         buf_u64(&b, op);
         buf_u64(&b, remaining);
         buf_u64(&b, total);
-        send(p, &b);
+        send_and_free(p, &b);
     }
 }
 
 void progress_note_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_t pass, bool tell)
 {
-    unsigned slot = slot_of(p, op);
+    unsigned slot = find_or_take_slot(p, op);
     struct progress_live *live = &p->last[slot].live;
     struct buf b = BUF_INIT;
 
@@ -123,13 +123,13 @@ void progress_note_pass(struct progress *p, uint64_t op, uint64_t dirty, uint32_
         buf_u64(&b, op);
         buf_u64(&b, dirty);
         buf_u32(&b, pass);
-        send(p, &b);
+        send_and_free(p, &b);
     }
 }
 
 void progress_note_step(struct progress *p, uint64_t op, const char *text)
 {
-    unsigned slot = slot_of(p, op);
+    unsigned slot = find_or_take_slot(p, op);
     struct progress_live *live = &p->last[slot].live;
 
     if (live->steps == STEPS_MAX) {

@@ -8,14 +8,14 @@
 #include "core/fence/verify.h"
 #include "shell/job/fencing.h"
 
-#define LOOK_MS      200   /* long enough to learn the peers' journal positions, or for an election */
-#define TURN_MS      3000  /* delay before the next node of this half tries too */
-#define AGAIN_MS     10000 /* delay before all devices are retried after they all failed */
-#define AGAIN_MAX_MS 60000 /* the delay doubles up to this limit */
+#define CHECK_INTERVAL_MS 200   /* long enough to learn the peers' journal positions, or for an election */
+#define TURN_MS           3000  /* delay before the next node of this half tries too */
+#define AGAIN_MS          10000 /* delay before all devices are retried after they all failed */
+#define AGAIN_MAX_MS      60000 /* the delay doubles up to this limit */
 
-static node_set voters(const struct arbiter *ar)
+static node_set voting_nodes(const struct arbiter *ar)
 {
-    const struct journal_members *m = journal_members(ar->replica->j);
+    const struct journal_members *m = journal_members(ar->local->j);
     node_set found = 0;
 
     for (size_t i = 0; i < m->n; i++) {
@@ -28,22 +28,22 @@ static node_set voters(const struct arbiter *ar)
 
 /* Returns true if this partition has exactly half of the journal's votes, and corosync has quorum through
  * qnetd. */
-static bool is_half(const struct arbiter *ar)
+static bool is_chosen_half(const struct arbiter *ar)
 {
-    unsigned votes, here = replica_votes(ar->replica, ar->presence->group, &votes);
+    unsigned votes, here = local_state_count_votes(ar->local, ar->presence->group, &votes);
 
-    return ar->base->cfg.arbiter && ar->presence->quorate && !journal_is_open(ar->replica->j) && here > 0 &&
+    return ar->base->cfg.arbiter && ar->presence->quorate && !journal_is_open(ar->local->j) && here > 0 &&
            2 * here == votes && !ar->base->leaving;
 }
 
-static const char *why_not(const struct arbiter *ar)
+static const char *why_cannot_continue(const struct arbiter *ar)
 {
-    if (!journal_halves_count(ar->replica->j)) {
+    if (!journal_halves_count(ar->local->j)) {
         return "the quorum device cannot break the tie: a change of the voting nodes was in progress, so the "
                "unreachable nodes may have quorum without this node";
     }
     /* If a coordinator committed this daemon's session, no other half can have continued without it (A11). */
-    if (replica_self(ar->replica) == NULL) {
+    if (local_state_self(ar->local) == NULL) {
         return "the quorum device cannot break the tie: this node has just started, and the absent nodes may "
                "have newer cluster state";
     }
@@ -55,19 +55,19 @@ static const char *why_not(const struct arbiter *ar)
         return "an absent node is not down: it is still a corosync member, but its clusterd is not running; "
                "waiting for that clusterd to start";
     }
-    return ar->replica->st->disarm.index != 0
+    return ar->local->st->disarm.index != 0
                ? "the absent nodes cannot be fenced because high availability is paused (N4)"
                : NULL;
 }
 
 /* Returns true if another node of this half has a newer journal. That node must then force quorum. */
-static bool is_behind(const struct arbiter *ar)
+static bool peer_has_newer_journal(const struct arbiter *ar)
 {
     struct journal_status *status = malloc(sizeof *status);
     bool behind = status == NULL;
 
     if (status != NULL) {
-        journal_status(ar->replica->j, status);
+        journal_status(ar->local->j, status);
         for (size_t i = 0; i < status->n_peers; i++) {
             behind = behind || (status->peers[i].present && status->peers[i].ahead);
         }
@@ -77,9 +77,9 @@ static bool is_behind(const struct arbiter *ar)
 }
 
 /* Returns when this node may start acting. The nodes of a half start one after another, by node ID. */
-static uint64_t turn_ms(const struct arbiter *ar)
+static uint64_t own_turn_ms(const struct arbiter *ar)
 {
-    node_set before = voters(ar) & ar->presence->group & (NODE_BIT(ar->base->cfg.self) - 1);
+    node_set before = voting_nodes(ar) & ar->presence->group & (NODE_BIT(ar->base->cfg.self) - 1);
 
     return ar->presence->formed_ms + (uint64_t)__builtin_popcountll(before) * TURN_MS;
 }
@@ -88,14 +88,13 @@ static uint64_t turn_ms(const struct arbiter *ar)
 
 /* Returns the time until which fence devices are only queried. If several nodes are absent, a failed
  * switch is more likely than several dead hosts. A single absent node is powered off immediately. */
-static uint64_t grace_ms(const struct arbiter *ar)
+static uint64_t outage_grace_end_ms(const struct arbiter *ar)
 {
-    return __builtin_popcountll(ar->absent) > 1
-               ? ar->presence->formed_ms + ar->replica->st->opt.outage_grace_ms
-               : 0;
+    return __builtin_popcountll(ar->absent) > 1 ? ar->presence->formed_ms + ar->local->st->opt.outage_grace_ms
+                                                : 0;
 }
 
-static bool is_at_work(const struct arbiter *ar, uint32_t node)
+static bool is_being_fenced(const struct arbiter *ar, uint32_t node)
 {
     for (const struct run *r = ar->runs->first; r != NULL; r = r->next) {
         if (r->purpose == RUN_ARBITER && r->job.to == node) {
@@ -109,12 +108,12 @@ static bool is_at_work(const struct arbiter *ar, uint32_t node)
  * after a delay. */
 static void level_failed(struct arbiter *ar, uint32_t node, const char *device, const char *why)
 {
-    const struct state *st = ar->replica->st;
+    const struct state *st = ar->local->st;
     const struct fence_device *f = state_fence(st, device);
     uint64_t pause = (uint64_t)AGAIN_MS << (ar->target[node].tries < 3 ? ar->target[node].tries : 3);
 
     (void)snprintf(ar->why, sizeof ar->why, "fence device '%s' cannot power off node '%s': %.200s", device,
-                   replica_node_name(ar->replica, node), why);
+                   local_state_node_name(ar->local, node), why);
     base_log(ar->base, LOG_L_ERROR, "%s", ar->why);
     for (f = f != NULL ? fence_power_next(st, node, f->level, "") : NULL; f != NULL;
          f = fence_power_next(st, node, f->level, f->name)) {
@@ -141,18 +140,18 @@ static bool run_device(struct arbiter *ar, struct run *r, const struct fence_dev
     return rc == 0;
 }
 
-static void switch_off(struct arbiter *ar, uint32_t node)
+static void start_power_off(struct arbiter *ar, uint32_t node)
 {
-    const struct fence_device *f = fence_device_after(ar->replica->st, node, ar->target[node].device);
+    const struct fence_device *f = fence_device_after(ar->local->st, node, ar->target[node].device);
     const struct fence_device *unverified;
     struct run *r;
 
     if (f == NULL) {
         (void)snprintf(ar->why, sizeof ar->why, "no fence device can power off node '%s'",
-                       replica_node_name(ar->replica, node));
+                       local_state_node_name(ar->local, node));
         return;
     }
-    unverified = fence_level_unverified(ar->replica->st, node, f->level);
+    unverified = fence_level_unverified(ar->local->st, node, f->level);
     if (unverified != NULL) {
         level_failed(ar, node, unverified->name,
                      "the device is not used for fencing until it has reported power ON for that node while "
@@ -161,14 +160,14 @@ static void switch_off(struct arbiter *ar, uint32_t node)
     }
     r = run_new(ar->runs, RUN_ARBITER);
     if (r != NULL) {
-        r->status_only = ar->base->now < grace_ms(ar);
+        r->status_only = ar->base->now < outage_grace_end_ms(ar);
         r->job.kind = r->status_only ? JOB_FENCE_STATUS : JOB_FENCE;
         r->job.to = node;
-        r->job.timeout_ms = ar->replica->st->opt.fence_timeout_ms;
+        r->job.timeout_ms = ar->local->st->opt.fence_timeout_ms;
         base_log(ar->base, LOG_L_WARNING,
                  "this partition has half of the votes and the quorum device's vote: %s node '%s' (A11)",
                  r->status_only ? "checking the power state of" : "powering off",
-                 replica_node_name(ar->replica, node));
+                 local_state_node_name(ar->local, node));
         (void)run_device(ar, r, f);
     }
 }
@@ -191,7 +190,7 @@ static void off_failed(struct arbiter *ar, struct run *r, const struct fence_dev
  * (S3). Disk fencing is not used here, because it leaves the node's daemon running (D7). */
 void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *res)
 {
-    const struct state *st = ar->replica->st;
+    const struct state *st = ar->local->st;
     const struct fence_device *f = state_fence(st, r->device), *next;
     uint32_t node = r->job.to;
 
@@ -199,13 +198,13 @@ void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *re
         run_free(ar->runs, r);
         return;
     }
-    if (r->status_only && !(res->started && !res->timed_out && fencing_says_off(res))) {
+    if (r->status_only && !(res->started && !res->timed_out && fencing_reports_off(res))) {
         if (r->job.kind == JOB_FENCE_STATUS) {
-            ar->target[node].next_ms = grace_ms(ar);
+            ar->target[node].next_ms = outage_grace_end_ms(ar);
             run_free(ar->runs, r);
             return;
         }
-        level_failed(ar, node, r->device, fencing_why_unread(res));
+        level_failed(ar, node, r->device, fencing_status_error(res));
         run_free(ar->runs, r);
         return;
     }
@@ -230,7 +229,7 @@ void arbiter_done(struct arbiter *ar, struct run *r, const struct run_result *re
 
 /* ---- forcing quorum ---- */
 
-static void forget(struct arbiter *ar)
+static void reset_tie_break(struct arbiter *ar)
 {
     if (ar->absent != 0) {
         runs_cancel(ar->runs, RUN_ARBITER);
@@ -240,18 +239,18 @@ static void forget(struct arbiter *ar)
     ar->why[0] = '\0';
 }
 
-static void go_on(struct arbiter *ar)
+static void force_quorum(struct arbiter *ar)
 {
     struct err err = ERR_INIT;
 
-    if (members_force(ar->members, ar->absent, 0, "the quorum device", true, &err) != 0) {
+    if (members_force_quorum(ar->members, ar->absent, 0, "the quorum device", true, &err) != 0) {
         (void)snprintf(ar->why, sizeof ar->why, "%.200s", err.msg);
     }
 }
 
-static void take_steps(struct arbiter *ar)
+static void advance_tie_break(struct arbiter *ar)
 {
-    const char *why = why_not(ar);
+    const char *why = why_cannot_continue(ar);
 
     if (why != NULL) {
         (void)snprintf(ar->why, sizeof ar->why, "%s", why);
@@ -259,34 +258,35 @@ static void take_steps(struct arbiter *ar)
     }
     /* A node that disappeared when quorum was lost may just be slower to reconnect, so it gets a grace
      * period. */
-    if (ar->base->now < turn_ms(ar) || is_behind(ar) || (ar->presence->world.coming & ar->absent) != 0) {
+    if (ar->base->now < own_turn_ms(ar) || peer_has_newer_journal(ar) ||
+        (ar->presence->world.coming & ar->absent) != 0) {
         return;
     }
     for (uint32_t node = 1; node <= NODES_MAX; node++) {
         if ((ar->absent & ~ar->off & NODE_BIT(node)) != 0 && ar->base->now >= ar->target[node].next_ms &&
-            !is_at_work(ar, node)) {
-            switch_off(ar, node);
+            !is_being_fenced(ar, node)) {
+            start_power_off(ar, node);
         }
     }
     if (ar->off == ar->absent) {
-        go_on(ar);
+        force_quorum(ar);
     }
 }
 
 void arbiter_consider(struct arbiter *ar)
 {
-    node_set absent = voters(ar) & ~ar->presence->group;
+    node_set absent = voting_nodes(ar) & ~ar->presence->group;
 
-    if (!is_half(ar)) {
-        forget(ar);
+    if (!is_chosen_half(ar)) {
+        reset_tie_break(ar);
     } else if (absent != ar->absent) {
-        forget(ar);
+        reset_tie_break(ar);
         ar->absent = absent;
         ar->look_ms = ar->base->now;
     }
     if (ar->absent != 0 && ar->base->now >= ar->look_ms) {
-        ar->look_ms = ar->base->now + LOOK_MS;
-        take_steps(ar);
+        ar->look_ms = ar->base->now + CHECK_INTERVAL_MS;
+        advance_tie_break(ar);
     }
     (void)snprintf(ar->status->arbiter, sizeof ar->status->arbiter, "%s", ar->why);
 }

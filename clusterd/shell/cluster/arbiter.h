@@ -16,7 +16,7 @@
 
 struct arbiter {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct presence *presence;
     struct persist *persist;
     struct digest *digest;

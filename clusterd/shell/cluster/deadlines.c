@@ -16,7 +16,7 @@ void deadlines_fini(struct deadlines *dl)
 
 /* ---- backoff for volumes that keep failing ---- */
 
-static struct retried *find_retried(const struct deadlines *dl, uint64_t id)
+static struct volume_backoff *find_backoff(const struct deadlines *dl, uint64_t id)
 {
     for (unsigned i = 0; i < dl->retries; i++) {
         if (dl->retried[i].id == id) {
@@ -28,9 +28,9 @@ static struct retried *find_retried(const struct deadlines *dl, uint64_t id)
 
 /* Returns true if the deadline's volume is gone or being removed. A removal gets no backoff, because an
  * operator is waiting for it. */
-static bool is_removed(const struct deadlines *dl, uint64_t id)
+static bool volume_is_being_removed(const struct deadlines *dl, uint64_t id)
 {
-    const struct state *s = dl->replica->st;
+    const struct state *s = dl->local->st;
 
     for (unsigned i = 0; i < s->volumes; i++) {
         if ((name_hash(s->volume[i]->name) ^ id) <= NODES_MAX) { /* id is the name's hash XOR a node ID */
@@ -41,9 +41,9 @@ static bool is_removed(const struct deadlines *dl, uint64_t id)
 }
 
 /* Returns true if paused VMs are waiting for this volume, in which case there is no backoff (D13). */
-static bool is_awaited(const struct deadlines *dl, uint64_t id)
+static bool volume_has_waiting_vms(const struct deadlines *dl, uint64_t id)
 {
-    const struct state *s = dl->replica->st;
+    const struct state *s = dl->local->st;
     struct volume_group g;
 
     for (unsigned i = 0; i < s->vms; i++) {
@@ -62,18 +62,18 @@ static bool is_awaited(const struct deadlines *dl, uint64_t id)
 /* Counts a retry. If memory runs out, the volume is simply retried without backoff. */
 static void note_retry(struct deadlines *dl, uint64_t id)
 {
-    struct retried *r = find_retried(dl, id), *more;
+    struct volume_backoff *r = find_backoff(dl, id), *more;
 
     for (unsigned i = 0; i < dl->retries && r == NULL; i++) {
         if (dl->base->now > dl->retried[i].at_ms + RETRY_FRESH_MS) { /* reuse an expired entry */
             r = &dl->retried[i];
-            *r = (struct retried){.id = id};
+            *r = (struct volume_backoff){.id = id};
         }
     }
     if (r == NULL && (more = realloc(dl->retried, (dl->retries + 1) * sizeof *more)) != NULL) {
         dl->retried = more;
         r = &more[dl->retries++];
-        *r = (struct retried){.id = id};
+        *r = (struct volume_backoff){.id = id};
     }
     if (r != NULL) {
         r->times = dl->base->now > r->at_ms + RETRY_FRESH_MS ? 1 : r->times + 1;
@@ -84,10 +84,10 @@ static void note_retry(struct deadlines *dl, uint64_t id)
 /* Returns the deadline's duration, extended by the backoff for a volume that keeps failing. */
 static uint64_t retry_ms(const struct deadlines *dl, const struct deadline *d)
 {
-    const struct retried *r = d->kind == DL_VOLUME ? find_retried(dl, d->id) : NULL;
+    const struct volume_backoff *r = d->kind == DL_VOLUME ? find_backoff(dl, d->id) : NULL;
     uint64_t ms = d->ms;
 
-    if (r != NULL && is_awaited(dl, d->id)) {
+    if (r != NULL && volume_has_waiting_vms(dl, d->id)) {
         return ms;
     }
     for (unsigned n = r != NULL && dl->base->now <= r->at_ms + RETRY_FRESH_MS ? r->times : 0;
@@ -97,7 +97,7 @@ static uint64_t retry_ms(const struct deadlines *dl, const struct deadline *d)
     return r == NULL || ms < RETRY_RARE_MS ? ms : d->ms > RETRY_RARE_MS ? d->ms : RETRY_RARE_MS;
 }
 
-void deadlines_storage(struct deadlines *dl, uint32_t node, const char *volume)
+void deadlines_storage_is_back(struct deadlines *dl, uint32_t node, const char *volume)
 {
     for (unsigned i = 0; i < dl->watches; i++) {
         if (dl->watched[i].kind == DL_VOLUME && dl->watched[i].id == (name_hash(volume) ^ node)) {
@@ -110,7 +110,7 @@ void deadlines_storage(struct deadlines *dl, uint32_t node, const char *volume)
 
 static int watched_cmp(const void *a, const void *b)
 {
-    const struct watched *x = a, *y = b;
+    const struct deadline_timer *x = a, *y = b;
 
     if (x->kind != y->kind) {
         return x->kind < y->kind ? -1 : 1;
@@ -123,23 +123,23 @@ static int watched_cmp(const void *a, const void *b)
 
 struct collected {
     const struct deadlines *dl;
-    struct watched *v;
+    struct deadline_timer *v;
     unsigned n, cap;
     bool failed;
 };
 
-static void collect(void *ctx, const struct deadline *d)
+static void collect_deadline(void *ctx, const struct deadline *d)
 {
     struct collected *c = ctx;
     uint64_t from;
 
     if ((d->kind == DL_ARM || d->kind == DL_STEADY || d->kind == DL_SCHEDULE) &&
-        c->dl->replica->st->index == c->dl->replica->opened) {
+        c->dl->local->st->index == c->dl->local->opened) {
         return; /* the state's time is stale until this term's next entry */
     }
     if (c->n == c->cap) {
         unsigned cap = c->cap ? 2 * c->cap : 16;
-        struct watched *more = realloc(c->v, cap * sizeof *more);
+        struct deadline_timer *more = realloc(c->v, cap * sizeof *more);
 
         if (more == NULL) {
             c->failed = true;
@@ -152,18 +152,18 @@ static void collect(void *ctx, const struct deadline *d)
      * the local clock, because the hosts' wall clocks differ. */
     from = d->kind == DL_STARTUP ? c->dl->term_ms : c->dl->base->now;
     c->v[c->n++] =
-        (struct watched){.kind = d->kind, .id = d->id, .n = d->n, .due_ms = from + retry_ms(c->dl, d)};
+        (struct deadline_timer){.kind = d->kind, .id = d->id, .n = d->n, .due_ms = from + retry_ms(c->dl, d)};
 }
 
 /* Rebuilds the timers from the state. A deadline that was already seen in this term keeps its expiry time
  * (W2). */
-static void watch(struct deadlines *dl)
+static void rebuild_timers(struct deadlines *dl)
 {
     struct collected c = {dl, NULL, 0, 0, false};
-    bool same_term = dl->term == dl->replica->term;
+    bool same_term = dl->term == dl->local->term;
 
     dl->term_ms = same_term ? dl->term_ms : dl->base->now;
-    core_deadlines(dl->replica->st, collect, &c);
+    core_deadlines(dl->local->st, collect_deadline, &c);
     if (c.failed) {
         free(c.v);
         base_fail(dl->base, "out of memory");
@@ -173,7 +173,8 @@ static void watch(struct deadlines *dl)
         qsort(c.v, c.n, sizeof *c.v, watched_cmp);
     }
     for (unsigned i = 0; i < c.n && same_term && dl->watches > 0; i++) {
-        const struct watched *old = bsearch(&c.v[i], dl->watched, dl->watches, sizeof *old, watched_cmp);
+        const struct deadline_timer *old =
+            bsearch(&c.v[i], dl->watched, dl->watches, sizeof *old, watched_cmp);
 
         if (old != NULL) {
             c.v[i].due_ms = old->due_ms;
@@ -183,8 +184,8 @@ static void watch(struct deadlines *dl)
     free(dl->watched);
     dl->watched = c.v;
     dl->watches = c.n;
-    dl->term = dl->replica->term;
-    dl->index = dl->replica->applied;
+    dl->term = dl->local->term;
+    dl->index = dl->local->applied;
 }
 
 bool deadlines_consider(struct deadlines *dl)
@@ -192,27 +193,27 @@ bool deadlines_consider(struct deadlines *dl)
     struct world world;
     bool some = false;
 
-    if (!replica_leads(dl->replica) || dl->digest->disputed) {
+    if (!local_state_is_coordinator(dl->local) || dl->digest->disputed) {
         return false;
     }
-    if (dl->term != dl->replica->term || dl->index != dl->replica->applied) {
-        watch(dl);
+    if (dl->term != dl->local->term || dl->index != dl->local->applied) {
+        rebuild_timers(dl);
     }
     presence_world(dl->presence, &world);
     for (unsigned i = 0; i < dl->watches && !dl->base->failed; i++) {
-        struct watched *w = &dl->watched[i];
+        struct deadline_timer *w = &dl->watched[i];
         struct event e;
         uint64_t index;
 
         if (w->kind == DL_GRACE && ((world.observing | world.unstored) & NODE_BIT(w->id)) != 0) {
             /* Keep extending the grace period, so that a crash loop, a full disk or the restart that ends
              * them does not get the host fenced (A15). */
-            w->due_ms = dl->base->now + dl->replica->st->opt.restart_grace_ms;
+            w->due_ms = dl->base->now + dl->local->st->opt.restart_grace_ms;
             continue;
         }
-        if (!w->put_off && w->due_ms < lease_listens_ms(dl->lease)) {
+        if (!w->put_off && w->due_ms < lease_catch_up_end_ms(dl->lease)) {
             /* This daemon hung, so a message that cancels the deadline may still be queued. */
-            w->due_ms = lease_listens_ms(dl->lease);
+            w->due_ms = lease_catch_up_end_ms(dl->lease);
             w->put_off = true; /* only once, or a slow disk could postpone it forever */
         }
         if (dl->base->now < w->due_ms) {
@@ -222,14 +223,14 @@ bool deadlines_consider(struct deadlines *dl)
         e.num = w->kind;
         e.id = w->id;
         e.index = w->n;
-        core_deadline_why(dl->replica->st, w->kind, w->id, e.why);
+        core_deadline_why(dl->local->st, w->kind, w->id, e.why);
         e.origin = dl->base->cfg.self;
         e.session = dl->base->cfg.session;
         e.time_ms = dl->base->p.clock.wall_ms(dl->base->p.clock.ctx);
         /* Propose the deadline again later if the state still has it after this proposal. */
         w->due_ms = dl->base->now + (driver_propose(dl->driver, &e, &index) == 0 ? 1000 : OUTGOING_RETRY_MS);
         event_fini(&e);
-        if (w->kind == DL_VOLUME && !is_removed(dl, w->id)) {
+        if (w->kind == DL_VOLUME && !volume_is_being_removed(dl, w->id)) {
             note_retry(dl, w->id);
         }
         some = true;
@@ -241,7 +242,8 @@ uint64_t deadlines_next_ms(const struct deadlines *dl)
 {
     uint64_t next = NEVER;
 
-    for (unsigned i = 0; i < dl->watches && replica_leads(dl->replica) && !dl->digest->disputed; i++) {
+    for (unsigned i = 0; i < dl->watches && local_state_is_coordinator(dl->local) && !dl->digest->disputed;
+         i++) {
         next = dl->watched[i].due_ms < next ? dl->watched[i].due_ms : next;
     }
     return next;

@@ -9,19 +9,19 @@
 
 struct deadlines {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct presence *presence;
     struct lease *lease;
     struct driver *driver;
     struct digest *digest;
-    struct watched { /* a timer, started when this term first saw the deadline (W2) */
+    struct deadline_timer { /* a timer, started when this term first saw the deadline (W2) */
         enum deadline_kind kind;
         uint64_t id, n;
         uint64_t due_ms;
         bool put_off; /* already postponed once because this daemon hung */
     } * watched;      /* owned; sorted */
     unsigned watches;
-    struct retried { /* backoff for a volume whose start on a node keeps failing */
+    struct volume_backoff { /* backoff for a volume whose start on a node keeps failing */
         uint64_t id, at_ms;
         unsigned times;
     } * retried; /* owned */
@@ -34,7 +34,7 @@ void deadlines_fini(struct deadlines *dl);
 /* Returns true if an expired deadline was proposed. */
 bool deadlines_consider(struct deadlines *dl);
 /* Expires the volume's retry timer for the node, which has reported that the storage is available again. */
-void deadlines_storage(struct deadlines *dl, uint32_t node, const char *volume);
+void deadlines_storage_is_back(struct deadlines *dl, uint32_t node, const char *volume);
 uint64_t deadlines_next_ms(const struct deadlines *dl);
 
 #endif

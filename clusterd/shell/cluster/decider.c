@@ -11,7 +11,7 @@
 #define DECIDE_DOUBLINGS 7
 
 /* Appends the time since the last message from the lost node, which the core does not know. */
-static void say_heard(const struct decider *dc, struct event *e)
+static void append_last_contact(const struct decider *dc, struct event *e)
 {
     uint64_t heard = e->node <= NODES_MAX ? dc->presence->peer[e->node].heard_ms : 0;
     size_t len = strlen(e->why);
@@ -19,14 +19,14 @@ static void say_heard(const struct decider *dc, struct event *e)
     if (heard != 0) {
         /* released wording: up to level 6, an older clusterctl may parse this text for its recoveries */
         (void)snprintf(e->why + len, sizeof e->why - len,
-                       WORDING(dc->replica->st, "; the last contact with the node was %.2f s earlier",
+                       WORDING(dc->local->st, "; the last contact with the node was %.2f s earlier",
                                "; it was last heard %.2f s before"),
                        (double)(dc->base->now - heard) / 1000);
     }
 }
 
 /* Proposes the decisions. Any that the journal cannot take now are made again in a later round. */
-static void put_decisions(struct decider *dc, struct decisions *d)
+static void propose_decisions(struct decider *dc, struct decisions *d)
 {
     for (unsigned i = 0; i < d->n; i++) {
         struct event *e = &d->e[i];
@@ -37,7 +37,7 @@ static void put_decisions(struct decider *dc, struct decisions *d)
         e->seq = 0;
         e->time_ms = dc->base->p.clock.wall_ms(dc->base->p.clock.ctx);
         if (e->kind == EV_NODE_LOST) {
-            say_heard(dc, e);
+            append_last_contact(dc, e);
         }
         if (driver_propose(dc->driver, e, &index) != 0) {
             dc->dirty = true;
@@ -50,14 +50,14 @@ static void put_decisions(struct decider *dc, struct decisions *d)
 
 static bool may_decide(const struct decider *dc)
 {
-    return replica_leads(dc->replica) && replica_is_current(dc->replica) &&
-           dc->replica->applied >= dc->decided && !dc->digest->disputed;
+    return local_state_is_coordinator(dc->local) && local_state_is_current(dc->local) &&
+           dc->local->applied >= dc->decided && !dc->digest->disputed;
 }
 
 /* Optimization waits until all other decisions are applied, so that it never delays a recovery. */
 static uint64_t optimize_due_ms(const struct decider *dc)
 {
-    return may_decide(dc) && !dc->dirty && !dc->base->leaving && dc->replica->st->level >= LOAD_LEVEL
+    return may_decide(dc) && !dc->dirty && !dc->base->leaving && dc->local->st->level >= LOAD_LEVEL
                ? dc->optimize_ms
                : NEVER;
 }
@@ -70,18 +70,18 @@ bool decider_consider(struct decider *dc)
     bool some = false;
 
     if (optimizes) {
-        dc->optimize_ms = dc->base->now + load_interval_ms(&dc->replica->st->opt) / OPTIMIZE_PER_SAMPLE;
+        dc->optimize_ms = dc->base->now + load_interval_ms(&dc->local->st->opt) / OPTIMIZE_PER_SAMPLE;
     } else if (!may_decide(dc) || !dc->dirty || dc->base->now < dc->decide_ms) {
         return false;
     }
     dc->dirty = false;
     dc->moved = dc->refused = false;
     presence_world(dc->presence, &w);
-    if ((optimizes ? core_optimize(dc->replica->st, &w, &d) : core_decide(dc->replica->st, &w, &d)) != 0) {
+    if ((optimizes ? core_optimize(dc->local->st, &w, &d) : core_decide(dc->local->st, &w, &d)) != 0) {
         base_fail(dc->base, "out of memory"); /* the decisions may be incomplete, so none is proposed */
     } else {
         some = d.n > 0;
-        put_decisions(dc, &d);
+        propose_decisions(dc, &d);
     }
     decisions_fini(&d);
     return some;
@@ -89,12 +89,13 @@ bool decider_consider(struct decider *dc)
 
 uint64_t decider_next_ms(const struct decider *dc)
 {
-    return replica_leads(dc->replica) && !dc->digest->disputed && dc->dirty && dc->decide_ms > dc->base->now
+    return local_state_is_coordinator(dc->local) && !dc->digest->disputed && dc->dirty &&
+                   dc->decide_ms > dc->base->now
                ? dc->decide_ms
                : optimize_due_ms(dc);
 }
 
-void decider_anew(struct decider *dc)
+void decider_wake(struct decider *dc)
 {
     dc->dirty = true;
     dc->decide_ms = 0;

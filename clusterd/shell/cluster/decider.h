@@ -6,7 +6,7 @@
 
 struct decider {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct presence *presence;
     struct driver *driver;
     struct digest *digest;
@@ -23,7 +23,7 @@ bool decider_consider(struct decider *dc);
 uint64_t decider_next_ms(const struct decider *dc);
 /* Requests a new round immediately, after a change outside the state. Rejected decisions may be possible
  * now. */
-void decider_anew(struct decider *dc);
+void decider_wake(struct decider *dc);
 void decider_applied(struct decider *dc, const struct event *e, const struct applied *a);
 
 #endif

@@ -1,14 +1,14 @@
 #include "shell/cluster/departure.h"
 
-#define LEFT_AGAIN_MS 200
-#define LEAVE_LONG_MS 45000 /* for a paused arrival or a missing ring; systemd waits 60 s */
-#define LAST_WORD_MS  3000  /* time reserved to announce EV_NODE_STOPPED while agents still run */
-#define REOPENS_MS    1500  /* a term that corosync interrupts resumes within this time */
-#define ANSWERED_MS   1200  /* all heartbeats in a new ring are answered within this time */
+#define LEFT_AGAIN_MS       200
+#define LEAVE_LONG_MS       45000 /* for a paused arrival or a missing ring; systemd waits 60 s */
+#define ANNOUNCE_RESERVE_MS 3000  /* time reserved to announce EV_NODE_STOPPED while agents still run */
+#define REOPENS_MS          1500  /* a term that corosync interrupts resumes within this time */
+#define ANSWERED_MS         1200  /* all heartbeats in a new ring are answered within this time */
 
 /* Returns true if this node is migrating a VM that arrives paused. The target resumes the VM only after
  * this node's agent reports success; without that report, the VM would count as crashed (C5). */
-static bool sends_paused(const struct departure *dp)
+static bool has_paused_migration(const struct departure *dp)
 {
     for (const struct run *r = dp->runs->first; r != NULL; r = r->next) {
         if (r->job.kind == JOB_MIGRATE && (r->job.flags & EVF_PAUSED) != 0) {
@@ -24,13 +24,13 @@ void departure_begin(struct departure *dp)
 
     dp->base->leaving = true;
     driver_feed(dp->driver, &ends, NULL);
-    dp->base->leave_ms = dp->base->now + (sends_paused(dp) ? LEAVE_LONG_MS : LEAVE_MS);
+    dp->base->leave_ms = dp->base->now + (has_paused_migration(dp) ? LEAVE_LONG_MS : LEAVE_MS);
     dp->last_ms = dp->base->now + LEAVE_LONG_MS;
 }
 
-static bool is_counted_on(const struct departure *dp)
+static bool is_online_or_joining(const struct departure *dp)
 {
-    const struct node *self = replica_self(dp->replica);
+    const struct node *self = local_state_self(dp->local);
 
     return self != NULL && (self->state == NODE_ONLINE || self->state == NODE_JOINING);
 }
@@ -40,15 +40,15 @@ static bool is_counted_on(const struct departure *dp)
  * EV_NODE_STOPPED, which keeps the host from being fenced. EV_NODE_STOPPED is also used when time is
  * nearly up (`late`), because a long-running agent can keep EV_NODE_LEFT from being accepted.
  */
-static enum event_kind last_word(const struct departure *dp, bool late)
+static enum event_kind choose_announcement(const struct departure *dp, bool late)
 {
-    bool can_stop = dp->replica->st->level >= event_level(EV_NODE_STOPPED);
+    bool can_stop = dp->local->st->level >= event_level(EV_NODE_STOPPED);
 
-    if (!is_counted_on(dp)) {
+    if (!is_online_or_joining(dp)) {
         return EV_NONE;
     }
-    if ((!late || !can_stop) && !node_holds_vms(dp->replica->st, dp->base->cfg.self) &&
-        !node_holds_mounts(dp->replica->st, dp->base->cfg.self)) {
+    if ((!late || !can_stop) && !node_holds_vms(dp->local->st, dp->base->cfg.self) &&
+        !node_holds_mounts(dp->local->st, dp->base->cfg.self)) {
         return EV_NODE_LEFT;
     }
     return can_stop ? EV_NODE_STOPPED : EV_NONE;
@@ -56,11 +56,11 @@ static enum event_kind last_word(const struct departure *dp, bool late)
 
 /* Returns true if the other present nodes need this node's vote for a majority. Only a coordinator can
  * suspend that vote. */
-static bool is_needed(const struct departure *dp)
+static bool own_vote_is_needed(const struct departure *dp)
 {
-    unsigned all,
-        others = replica_votes(dp->replica, dp->presence->group & ~NODE_BIT(dp->base->cfg.self), &all);
-    unsigned own = replica_votes(dp->replica, NODE_BIT(dp->base->cfg.self), &all);
+    unsigned all, others = local_state_count_votes(dp->local,
+                                                   dp->presence->group & ~NODE_BIT(dp->base->cfg.self), &all);
+    unsigned own = local_state_count_votes(dp->local, NODE_BIT(dp->base->cfg.self), &all);
 
     return others > 0 && 2 * others <= all && 2 * (others + own) > all;
 }
@@ -69,26 +69,26 @@ static bool is_needed(const struct departure *dp)
  * time. A term is interrupted when corosync reloads its node list or removes a dead host (A9), or when the
  * coordinator has also left and disks are slow. Leaving without an announcement would take this node's
  * vote from the others. */
-static uint64_t reopens_ms(const struct departure *dp)
+static uint64_t term_reopen_wait_ms(const struct departure *dp)
 {
     uint32_t ring = dp->presence->quorate ? dp->base->p.msg.ring_ms(dp->base->p.msg.ctx) : 0;
     uint64_t from = dp->lease->open_ms + ring, formed = dp->presence->formed_ms;
     uint64_t until = (formed > from ? formed : from) + REOPENS_MS;
 
-    if (dp->presence->quorate && is_needed(dp)) {
+    if (dp->presence->quorate && own_vote_is_needed(dp)) {
         until = dp->last_ms - LEAVE_MS;
     }
-    return !journal_is_open(dp->replica->j) && dp->replica->st->term != 0 && until < dp->last_ms ? until : 0;
+    return !journal_is_open(dp->local->j) && dp->local->st->term != 0 && until < dp->last_ms ? until : 0;
 }
 
 /* Extends the shutdown deadline if the term is open but silent, which can last long after delays. corosync
- * may be removing a dead host, so the node waits for the new ring, as in reopens_ms() (A9). */
-static void outlast_silence(struct departure *dp)
+ * may be removing a dead host, so the node waits for the new ring, as in term_reopen_wait_ms() (A9). */
+static void extend_for_ring_change(struct departure *dp)
 {
     uint64_t until =
         dp->lease->open_ms + dp->base->p.msg.ring_ms(dp->base->p.msg.ctx) + REOPENS_MS + LEAVE_MS;
 
-    if (journal_is_open(dp->replica->j) && dp->base->now > dp->lease->open_ms + LEAVE_MS / 2 &&
+    if (journal_is_open(dp->local->j) && dp->base->now > dp->lease->open_ms + LEAVE_MS / 2 &&
         dp->base->leave_ms < until && until <= dp->last_ms) {
         dp->base->leave_ms = until;
     }
@@ -96,14 +96,14 @@ static void outlast_silence(struct departure *dp)
 
 /* Returns when the heartbeats of the current ring have been answered. Leaving causes another ring change,
  * and two changes without an answer in between would outlast the other nodes' watchdog leases (W1). */
-static uint64_t answered_ms(const struct departure *dp)
+static uint64_t heartbeats_answered_ms(const struct departure *dp)
 {
     return dp->lease->pulse->asked_ms != 0 ? dp->presence->formed_ms + ANSWERED_MS : 0;
 }
 
 void departure_consider(struct departure *dp)
 {
-    bool said = dp->said_ms != 0 && !is_counted_on(dp); /* the announcement is committed */
+    bool said = dp->said_ms != 0 && !is_online_or_joining(dp); /* the announcement is committed */
     bool late;
     struct event e;
 
@@ -111,38 +111,39 @@ void departure_consider(struct departure *dp)
         return;
     }
     if (!said) {
-        outlast_silence(dp);
+        extend_for_ring_change(dp);
     }
-    late = dp->base->now + LAST_WORD_MS >= dp->base->leave_ms;
-    if (!said && dp->base->now < reopens_ms(dp)) {
-        if (dp->base->leave_ms < reopens_ms(dp) + LEAVE_MS) { /* allow time to announce afterwards */
-            dp->base->leave_ms = reopens_ms(dp) + LEAVE_MS;
+    late = dp->base->now + ANNOUNCE_RESERVE_MS >= dp->base->leave_ms;
+    if (!said && dp->base->now < term_reopen_wait_ms(dp)) {
+        if (dp->base->leave_ms < term_reopen_wait_ms(dp) + LEAVE_MS) { /* allow time to announce afterwards */
+            dp->base->leave_ms = term_reopen_wait_ms(dp) + LEAVE_MS;
         }
         return;
     }
-    if (!said && dp->base->now < dp->base->leave_ms && journal_is_open(dp->replica->j)) {
-        enum event_kind word = last_word(dp, late);
+    if (!said && dp->base->now < dp->base->leave_ms && journal_is_open(dp->local->j)) {
+        enum event_kind word = choose_announcement(dp, late);
         bool works = dp->runs->first != NULL && !(late && word == EV_NODE_STOPPED);
 
-        if (works || dp->proposals->queue != NULL || !replica_is_current(dp->replica) ||
-            dp->base->now < answered_ms(dp)) {
+        if (works || dp->proposals->queue != NULL || !local_state_is_current(dp->local) ||
+            dp->base->now < heartbeats_answered_ms(dp)) {
             return;
         }
         if (word != EV_NONE) {
-            if (dp->base->now < dp->said_ms || (word == EV_NODE_LEFT && inventory_owed(dp->inventory))) {
+            if (dp->base->now < dp->said_ms ||
+                (word == EV_NODE_LEFT && inventory_has_unseen_vms(dp->inventory))) {
                 return;
             }
             /* The announcement is repeated, because it is rejected while this node has a job in flight. */
             dp->said_ms = dp->base->now + LEFT_AGAIN_MS;
             event_init(&e, word);
             e.node = dp->base->cfg.self;
-            e.flags = late && node_holds_vms(dp->replica->st, dp->base->cfg.self) ? EVF_FORCE : 0;
+            e.flags = late && node_holds_vms(dp->local->st, dp->base->cfg.self) ? EVF_FORCE : 0;
             propose(dp->proposals, &e, 0);
             event_fini(&e);
             return;
         }
     }
-    if (said && dp->base->now < dp->base->leave_ms && answered_ms(dp) > dp->base->now) {
+    if (said && dp->base->now < dp->base->leave_ms && heartbeats_answered_ms(dp) > dp->base->now) {
         return; /* the announcement was committed in a new ring, so wait (W1) */
     }
     driver_resign(dp->driver);
@@ -151,13 +152,13 @@ void departure_consider(struct departure *dp)
 
 uint64_t departure_next_ms(const struct departure *dp)
 {
-    uint64_t next = dp->base->leave_ms, now = dp->base->now, reopens, answered = answered_ms(dp);
+    uint64_t next = dp->base->leave_ms, now = dp->base->now, reopens, answered = heartbeats_answered_ms(dp);
 
     if (!dp->base->leaving || dp->may_exit) {
         return NEVER;
     }
     next = dp->said_ms > now && dp->said_ms < next ? dp->said_ms : next;
     next = answered > now && answered < next ? answered : next;
-    reopens = reopens_ms(dp);
+    reopens = term_reopen_wait_ms(dp);
     return reopens > now && reopens < next ? reopens : next;
 }

@@ -9,7 +9,7 @@
 
 struct departure {
     struct base *base; /* holds the `leaving` flag and its deadline */
-    struct replica *replica;
+    struct local_state *local;
     struct presence *presence;
     struct lease *lease;
     struct driver *driver;

@@ -12,19 +12,19 @@
 
 /* Restores the suspended vote of an absent node, after another node's planned reboot (A9). Returns true if
  * a change was started. */
-static bool wake_votes(struct members *ms)
+static bool restore_suspended_vote(struct members *ms)
 {
-    const struct journal_members *m = journal_members(ms->replica->j);
+    const struct journal_members *m = journal_members(ms->local->j);
     unsigned votes;
 
-    (void)replica_votes(ms->replica, 0, &votes);
+    (void)local_state_count_votes(ms->local, 0, &votes);
     for (size_t i = 0; i < m->n && votes % 2 == 0;
          i++) { /* with an odd total, a further vote would raise the majority */
-        const struct node *n = state_node(ms->replica->st, m->v[i].node);
+        const struct node *n = state_node(ms->local->st, m->v[i].node);
         struct journal_event ev = {.type = JOURNAL_EV_MEMBER_WAKE, .member = {m->v[i].node}};
 
         if (m->v[i].votes == 0 && m->v[i].incarnation != 0 && n != NULL &&
-            !node_is_leaving(ms->replica->st, n) && (ms->presence->group & NODE_BIT(n->id)) == 0 &&
+            !node_is_leaving(ms->local->st, n) && (ms->presence->group & NODE_BIT(n->id)) == 0 &&
             driver_feed(ms->driver, &ev, NULL) == RC_OK) {
             ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
             return true;
@@ -37,10 +37,10 @@ static bool wake_votes(struct members *ms)
  * node that a fence agent could still power off (A16). */
 static void admit_voters(struct members *ms)
 {
-    const struct state *st = ms->replica->st;
+    const struct state *st = ms->local->st;
     struct journal_event ev = {.type = JOURNAL_EV_ADMIT, .admit = {~(node_set)0}};
 
-    if (journal_members(ms->replica->j)->forced == 0) {
+    if (journal_members(ms->local->j)->forced == 0) {
         return;
     }
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -75,10 +75,10 @@ static void removal_failed(struct members *ms, const struct op *o, const char *w
 
 /* Suspends the vote of a node that an operator wants fenced, even across a coordinator change. Restores
  * the vote if the node was not fenced or the command was refused (A9). */
-static void rest_ordered_votes(struct members *ms)
+static void suspend_votes_for_fence(struct members *ms)
 {
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        const struct node *n = state_node(ms->replica->st, id);
+        const struct node *n = state_node(ms->local->st, id);
         bool wanted = n != NULL && n->fence_wanted && (ms->presence->group & NODE_BIT(id)) != 0 &&
                       !ms->digest->disputed; /* its vote may be needed to settle a state mismatch (A14) */
         struct journal_event ev = {.type = wanted ? JOURNAL_EV_MEMBER_LEAVES : JOURNAL_EV_MEMBER_STAYS,
@@ -94,33 +94,33 @@ static void rest_ordered_votes(struct members *ms)
 
 static bool wants_witness(const struct members *ms)
 {
-    return ms->replica->st->witness.index != 0 && !ms->replica->st->witness.removing;
+    return ms->local->st->witness.index != 0 && !ms->local->st->witness.removing;
 }
 
 /* Adds or removes the witness as a journal member (A12). The removal waits while the present nodes need
  * its vote. */
-static void drive_witness(struct members *ms)
+static void sync_witness_member(struct members *ms)
 {
     bool wanted = wants_witness(ms);
     struct journal_event ev = {.type = wanted ? JOURNAL_EV_MEMBER_ADD : JOURNAL_EV_MEMBER_REMOVE,
                                .member = {JOURNAL_WITNESS_ID}};
 
-    if (replica_has_member(ms->replica, JOURNAL_WITNESS_ID) != wanted) {
+    if (local_state_has_member(ms->local, JOURNAL_WITNESS_ID) != wanted) {
         ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
         (void)driver_feed(ms->driver, &ev, NULL);
     }
 }
 
 /* Keeps qnetd as a journal member while corosync uses it and the number of votes is even (A11). */
-static void drive_arbiter(struct members *ms)
+static void sync_arbiter_member(struct members *ms)
 {
     unsigned votes;
-    bool has = replica_has_member(ms->replica, JOURNAL_ARBITER_ID), wanted;
+    bool has = local_state_has_member(ms->local, JOURNAL_ARBITER_ID), wanted;
     struct journal_event ev = {.member = {JOURNAL_ARBITER_ID}};
 
-    (void)replica_votes(ms->replica, 0, &votes);
-    wanted = ms->base->cfg.arbiter && ms->replica->st->witness.index == 0 && votes % 2 == 0 &&
-             ms->replica->st->level >= ARBITER_LEVEL;
+    (void)local_state_count_votes(ms->local, 0, &votes);
+    wanted = ms->base->cfg.arbiter && ms->local->st->witness.index == 0 && votes % 2 == 0 &&
+             ms->local->st->level >= ARBITER_LEVEL;
     if (wanted != has) {
         ev.type = wanted ? JOURNAL_EV_MEMBER_ADD : JOURNAL_EV_MEMBER_REMOVE;
         ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
@@ -129,14 +129,14 @@ static void drive_arbiter(struct members *ms)
 }
 
 /* Requests at most one member change. The next one follows after it is committed. */
-static void drive_changes(struct members *ms)
+static void request_member_change(struct members *ms)
 {
-    rest_ordered_votes(ms);
-    if (wake_votes(ms)) {
+    suspend_votes_for_fence(ms);
+    if (restore_suspended_vote(ms)) {
         return;
     }
-    for (unsigned i = 0; i < ms->replica->st->ops; i++) {
-        const struct op *o = &ms->replica->st->op[i];
+    for (unsigned i = 0; i < ms->local->st->ops; i++) {
+        const struct op *o = &ms->local->st->op[i];
         struct journal_event ev = {.type = o->kind == OP_NODE_ADD ? JOURNAL_EV_MEMBER_ADD
                                                                   : JOURNAL_EV_MEMBER_REMOVE};
         bool wanted = o->kind == OP_NODE_ADD;
@@ -144,32 +144,32 @@ static void drive_changes(struct members *ms)
         if ((o->kind != OP_NODE_ADD && o->kind != OP_NODE_REMOVE) || o->state >= OPS_DONE) {
             continue;
         }
-        if (state_node(ms->replica->st, o->node) == NULL ||
-            replica_has_member(ms->replica, o->node) == wanted) {
+        if (state_node(ms->local->st, o->node) == NULL ||
+            local_state_has_member(ms->local, o->node) == wanted) {
             continue;
         }
-        if (wanted && state_unlisted(ms->replica->st) != NULL) {
+        if (wanted && state_unlisted(ms->local->st) != NULL) {
             continue;
         }
         ev.member.node = o->node;
         ms->change_ms = ms->base->now + MEMBERS_RETRY_MS;
-        if (!wanted && journal_entry_at(ms->replica->j, ms->replica->applied + 1) != NULL) {
+        if (!wanted && journal_entry_at(ms->local->j, ms->local->applied + 1) != NULL) {
             return; /* an unapplied entry may be the node's last report, or fail this removal */
         }
         /* An operator may have started a VM there by hand. After the removal, the cluster could neither
          * see nor stop that VM. */
-        if (!wanted && node_holds_vms(ms->replica->st, o->node) && journal_is_coordinator(ms->replica->j)) {
+        if (!wanted && node_holds_vms(ms->local->st, o->node) && journal_is_coordinator(ms->local->j)) {
             removal_failed(ms, o, "the node cannot be removed while a VM is running on it (C1)");
         } else if (driver_feed(ms->driver, &ev, NULL) == RC_REFUSED && !wanted &&
-                   journal_is_coordinator(ms->replica->j)) {
+                   journal_is_coordinator(ms->local->j)) {
             /* The refusal would last for as long as the other voters are absent. */
             removal_failed(ms, o,
                            "without this node, the voters that are online would not have a quorum (A9)");
         }
         return;
     }
-    drive_witness(ms);
-    drive_arbiter(ms);
+    sync_witness_member(ms);
+    sync_arbiter_member(ms);
 }
 
 /* ---- corosync's node list ---- */
@@ -179,15 +179,15 @@ static void drive_changes(struct members *ms)
  * removed node therefore stays listed while its corosync is in the ring, or while an absent member still
  * lists it.
  */
-static unsigned whom_to_list(const struct members *ms, struct member_node list[NODES_MAX])
+static unsigned build_corosync_nodelist(const struct members *ms, struct member_node list[NODES_MAX])
 {
     unsigned n = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
-        const struct node *node = state_node(ms->replica->st, id);
+        const struct node *node = state_node(ms->local->st, id);
 
-        if (node != NULL || replica_has_member(ms->replica, id) ||
-            ((ms->presence->ring | ms->replica->st->lingering) & NODE_BIT(id)) != 0) {
+        if (node != NULL || local_state_has_member(ms->local, id) ||
+            ((ms->presence->ring | ms->local->st->lingering) & NODE_BIT(id)) != 0) {
             list[n++] = (struct member_node){id, node ? node->name : "", node ? node->address : ""};
         }
     }
@@ -202,9 +202,9 @@ static unsigned whom_to_list(const struct members *ms, struct member_node list[N
  * corosync also counts it while it still has a vote in the journal, because a coordinator that needs that
  * vote to remove it also needs corosync's quorum.
  */
-static bool counts_witness(const struct members *ms)
+static bool corosync_counts_witness(const struct members *ms)
 {
-    const struct journal_members *m = journal_members(ms->replica->j);
+    const struct journal_members *m = journal_members(ms->local->j);
     unsigned voters = 0;
     bool votes = false;
 
@@ -216,7 +216,7 @@ static bool counts_witness(const struct members *ms)
 }
 
 /* Hashes the node list, to detect changes. */
-static struct hash lists_hash(const struct member_node list[], unsigned n, bool witness, bool all)
+static struct hash nodelist_hash(const struct member_node list[], unsigned n, bool witness, bool all)
 {
     struct hash h = hash_bytes((struct hash){witness, 0}, &all, sizeof all);
 
@@ -230,9 +230,9 @@ static struct hash lists_hash(const struct member_node list[], unsigned n, bool 
 
 /* Reports that this node's corosync.conf is up to date. Adding a node waits for this report from all nodes
  * (A9). */
-static void lists_say(struct members *ms)
+static void report_nodelist_written(struct members *ms)
 {
-    const struct node *self = replica_self(ms->replica);
+    const struct node *self = local_state_self(ms->local);
     struct event e;
 
     if (self == NULL || !self->unlisted || proposal_waits(ms->proposals, EV_NODE_LISTS)) {
@@ -240,7 +240,7 @@ static void lists_say(struct members *ms)
     }
     event_init(&e, EV_NODE_LISTS);
     e.node = ms->base->cfg.self;
-    e.index = ms->replica->applied;
+    e.index = ms->local->applied;
     if (propose(ms->proposals, &e, 0) != 0) {
         ms->lists_ms = ms->base->now + LISTS_RETRY_MS;
     }
@@ -248,32 +248,32 @@ static void lists_say(struct members *ms)
 }
 
 /* Updates corosync's node list. Every node does this, once its state is current. */
-static void tell_corosync(struct members *ms)
+static void sync_corosync_nodelist(struct members *ms)
 {
     struct member_node list[NODES_MAX];
     struct hash h;
     unsigned n;
     bool all, witness;
 
-    if (ms->base->p.member.ctx == NULL || !replica_has_member(ms->replica, ms->base->cfg.self) ||
-        (ms->replica->applied == ms->seen && ms->base->now < ms->lists_ms)) {
+    if (ms->base->p.member.ctx == NULL || !local_state_has_member(ms->local, ms->base->cfg.self) ||
+        (ms->local->applied == ms->seen && ms->base->now < ms->lists_ms)) {
         return;
     }
-    ms->seen = ms->replica->applied;
+    ms->seen = ms->local->applied;
     ms->lists_ms = NEVER;
-    all = state_unlisted(ms->replica->st) == NULL;
-    n = whom_to_list(ms, list);
-    witness = counts_witness(ms);
-    h = lists_hash(list, n, witness, all);
+    all = state_unlisted(ms->local->st) == NULL;
+    n = build_corosync_nodelist(ms, list);
+    witness = corosync_counts_witness(ms);
+    h = nodelist_hash(list, n, witness, all);
     if (!hash_eq(h, ms->told)) {
         if (!ms->base->p.member.members(ms->base->p.member.ctx, list, n, witness, all,
-                                        journal_is_coordinator(ms->replica->j))) {
+                                        journal_is_coordinator(ms->local->j))) {
             ms->lists_ms = ms->base->now + LISTS_RETRY_MS;
             return;
         }
         ms->told = h;
     }
-    lists_say(ms);
+    report_nodelist_written(ms);
 }
 
 /* ---- corosync's votes ---- */
@@ -281,9 +281,9 @@ static void tell_corosync(struct members *ms)
 /* Returns true if the present nodes have a majority of the journal's votes, but corosync has no quorum
  * (A9). corosync also counts nodes without a vote, such as added nodes that have not joined and evicted
  * nodes. */
-static bool expects_too_much(const struct members *ms)
+static bool expected_votes_too_high(const struct members *ms)
 {
-    unsigned votes, present = replica_votes(ms->replica, ms->presence->group, &votes);
+    unsigned votes, present = local_state_count_votes(ms->local, ms->presence->group, &votes);
 
     return !ms->presence->quorate && ms->base->p.member.ctx != NULL && 2 * present > votes;
 }
@@ -291,13 +291,13 @@ static bool expects_too_much(const struct members *ms)
 /* Returns true if this node's journal is the newest one present. A node that missed entries may not know
  * of added voters, and could mistake a minority for a quorum (S2). A journal write error does not matter
  * if no other node has a vote. */
-static bool has_newest(const struct members *ms)
+static bool has_newest_journal(const struct members *ms)
 {
     struct journal_status *status = malloc(sizeof *status);
     bool newest = status != NULL, others = false;
 
     if (newest) {
-        journal_status(ms->replica->j, status);
+        journal_status(ms->local->j, status);
         for (size_t i = 0; i < status->n_peers; i++) {
             const struct journal_peer_status *p = &status->peers[i];
 
@@ -310,16 +310,16 @@ static bool has_newest(const struct members *ms)
     return newest && (ms->persist->error[0] == '\0' || !others);
 }
 
-static void expect_votes(struct members *ms)
+static void lower_expected_votes(struct members *ms)
 {
     unsigned votes;
 
-    if (!expects_too_much(ms)) {
+    if (!expected_votes_too_high(ms)) {
         ms->expect_ms = ms->base->now + EXPECT_MS;
     } else if (ms->base->now >= ms->expect_ms) {
         ms->expect_ms = ms->base->now + 2 * EXPECT_MS;
-        if (has_newest(ms)) {
-            (void)replica_votes(ms->replica, 0, &votes);
+        if (has_newest_journal(ms)) {
+            (void)local_state_count_votes(ms->local, 0, &votes);
             ms->base->p.member.expect(ms->base->p.member.ctx, votes);
         }
     }
@@ -327,28 +327,28 @@ static void expect_votes(struct members *ms)
 
 /* Passes the witness's vote to corosync's adapter on every call, because a ring change needs it
  * immediately (A12). */
-static void tell_witness(const struct members *ms)
+static void update_witness_vote(const struct members *ms)
 {
     const struct member_port *p = &ms->base->p.member;
 
     if (p->ctx != NULL && p->witness != NULL) {
-        p->witness(p->ctx, counts_witness(ms), journal_witness_favours(ms->replica->j));
+        p->witness(p->ctx, corosync_counts_witness(ms), journal_witness_favours(ms->local->j));
     }
 }
 
 void members_consider(struct members *ms)
 {
-    tell_witness(ms);
-    expect_votes(ms);
-    if (replica_leads(ms->replica) && replica_is_current(ms->replica)) {
+    update_witness_vote(ms);
+    lower_expected_votes(ms);
+    if (local_state_is_coordinator(ms->local) && local_state_is_current(ms->local)) {
         admit_voters(ms);
     }
-    if (!replica_is_current(ms->replica) || !journal_members_settled(ms->replica->j)) {
+    if (!local_state_is_current(ms->local) || !journal_members_settled(ms->local->j)) {
         return;
     }
-    tell_corosync(ms);
-    if (replica_leads(ms->replica) && ms->base->now >= ms->change_ms) {
-        drive_changes(ms);
+    sync_corosync_nodelist(ms);
+    if (local_state_is_coordinator(ms->local) && ms->base->now >= ms->change_ms) {
+        request_member_change(ms);
     }
 }
 
@@ -356,8 +356,8 @@ uint64_t members_next_ms(const struct members *ms)
 {
     uint64_t next;
 
-    if (!journal_is_open(ms->replica->j)) { /* in an open term, other events trigger the checks */
-        return expects_too_much(ms) ? ms->expect_ms : NEVER;
+    if (!journal_is_open(ms->local->j)) { /* in an open term, other events trigger the checks */
+        return expected_votes_too_high(ms) ? ms->expect_ms : NEVER;
     }
     next = ms->change_ms > ms->base->now ? ms->change_ms : NEVER;
     return ms->lists_ms > ms->base->now && ms->lists_ms < next ? ms->lists_ms : next;

@@ -11,7 +11,7 @@
 
 struct members {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct presence *presence;
     struct persist *persist;
     struct driver *driver;
@@ -35,11 +35,11 @@ uint64_t members_next_ms(const struct members *ms);
 
 /* members_order.c: operator commands that need no coordinator. They return 0, or set err. */
 /* Creates the cluster although some configured nodes are absent. */
-int members_create(struct members *ms, struct err *err);
+int members_create_cluster(struct members *ms, struct err *err);
 /* Forces quorum without the nodes in `down`, which `by` has confirmed to be powered off. `off` means that
  * their fence devices reported that (A11). `alive` are those that show signs of life, and do not count as
  * off. */
-int members_force(struct members *ms, node_set down, node_set alive, const char *by, bool off,
-                  struct err *err);
+int members_force_quorum(struct members *ms, node_set down, node_set alive, const char *by, bool off,
+                         struct err *err);
 
 #endif

@@ -10,14 +10,14 @@
 
 /* ---- creation (A10) ---- */
 
-static int create_refused(const struct members *ms, int rc, struct err *err)
+static int explain_create_refusal(const struct members *ms, int rc, struct err *err)
 {
     struct journal_status *status = malloc(sizeof *status);
 
     if (status == NULL) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    journal_status(ms->replica->j, status);
+    journal_status(ms->local->j, status);
     if (status->role == JOURNAL_WAITING) {
         rc = err_set(err, RC_BUSY, "this node cannot access its cluster database (journal) on disk yet");
     } else if (status->role != JOURNAL_EMPTY) {
@@ -54,13 +54,13 @@ static bool is_half_of_configured(const struct members *ms)
            2 * (unsigned)__builtin_popcountll(ms->presence->group) <= ms->base->cfg.configureds;
 }
 
-int members_create(struct members *ms, struct err *err)
+int members_create_cluster(struct members *ms, struct err *err)
 {
     struct journal_event ev = {.type = JOURNAL_EV_CREATE};
     int rc = is_half_of_configured(ms) ? RC_NO_QUORUM : driver_feed(ms->driver, &ev, NULL);
 
     if (rc != 0) {
-        return create_refused(ms, rc, err);
+        return explain_create_refusal(ms, rc, err);
     }
     base_log(ms->base, LOG_L_NOTICE, "creating the cluster at an operator's request");
     return 0;
@@ -69,10 +69,10 @@ int members_create(struct members *ms, struct err *err)
 /* ---- forced quorum (A16) ---- */
 
 /* Checks that a surviving node's version can read the forced quorum event (A13). */
-static int force_level(const struct members *ms, uint32_t id, struct err *err)
+static int check_survivor_level(const struct members *ms, uint32_t id, struct err *err)
 {
     unsigned needed = event_level(EV_QUORUM_FORCED);
-    const struct node *n = state_node(ms->replica->st, id);
+    const struct node *n = state_node(ms->local->st, id);
     unsigned known = id == ms->base->cfg.self ? ms->base->cfg.feature_level
                      : n != NULL              ? n->feature_level
                                               : needed;
@@ -90,7 +90,8 @@ static int force_level(const struct members *ms, uint32_t id, struct err *err)
 }
 
 /* Sets the error for a present voter whose vote does not count. */
-static int force_uncounted(const struct members *ms, const struct journal_peer_status *p, struct err *err)
+static int explain_uncounted_voter(const struct members *ms, const struct journal_peer_status *p,
+                                   struct err *err)
 {
     char buffer[NAME_SIZE];
     const char *name = status_node_name(ms->status, p->member.node, buffer);
@@ -118,8 +119,8 @@ static int force_uncounted(const struct members *ms, const struct journal_peer_s
 }
 
 /* Checks that quorum can be forced from this node, and adds the absent members to *given. */
-static int force_check(const struct members *ms, const struct journal_status *s, node_set down,
-                       node_set *given, struct err *err)
+static int check_can_force_quorum(const struct members *ms, const struct journal_status *s, node_set down,
+                                  node_set *given, struct err *err)
 {
     char name[NAME_SIZE];
 
@@ -165,7 +166,7 @@ static int force_check(const struct members *ms, const struct journal_status *s,
             return err_set(err, RC_REFUSED, "%s is online, so it cannot be evicted (N3)",
                            status_node_name(ms->status, id, name));
         } else if (!p->counted) {
-            return force_uncounted(ms, p, err);
+            return explain_uncounted_voter(ms, p, err);
         } else if (p->ahead) {
             (void)err_set(err, RC_REFUSED,
                           "%s has a newer copy of the cluster state than this node, so forcing quorum here "
@@ -173,7 +174,7 @@ static int force_check(const struct members *ms, const struct journal_status *s,
                           status_node_name(ms->status, id, name));
             err_hint(err, "on that node, run: clusterctl quorum force");
             return RC_REFUSED;
-        } else if (force_level(ms, id, err) != 0) {
+        } else if (check_survivor_level(ms, id, err) != 0) {
             return RC_REFUSED;
         }
     }
@@ -182,8 +183,8 @@ static int force_check(const struct members *ms, const struct journal_status *s,
                : err_set(err, RC_REFUSED, "no voting node is absent, so there is no need to force quorum");
 }
 
-static int force_now(struct members *ms, const struct journal_status *s, node_set given, node_set alive,
-                     const char *by, bool off, struct err *err)
+static int start_forced_quorum(struct members *ms, const struct journal_status *s, node_set given,
+                               node_set alive, const char *by, bool off, struct err *err)
 {
     struct journal_event ev = {.type = JOURNAL_EV_FORCE};
     uint32_t nodes[NODES_MAX + 1];
@@ -195,11 +196,11 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
     event_init(&e, EV_QUORUM_FORCED);
     e.id = given;
     e.index = s->last;
-    e.num = ms->replica->st->term;
+    e.num = ms->local->st->term;
     e.origin = ms->base->cfg.self;
     e.session = ms->base->cfg.session;
     e.time_ms = ms->base->p.clock.wall_ms(ms->base->p.clock.ctx);
-    age_ms = e.time_ms - ms->replica->st->time_ms;
+    age_ms = e.time_ms - ms->local->st->time_ms;
     (void)snprintf(e.by, sizeof e.by, "%s", by);
     (void)snprintf(e.why, sizeof e.why,
                    "%s; the cluster continues from this node's journal, which ends at entry %llu and was "
@@ -209,10 +210,10 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
                    (unsigned long long)s->last, duration_text(age_ms > 0 ? age_ms : 0).text,
                    off ? "A11" : "A16");
     if (off) {
-        base_put(ms->base, &e, "off", "1");
+        base_event_put(ms->base, &e, "off", "1");
     }
     if (alive != 0) {
-        base_put(ms->base, &e, "alive", "%llu", (unsigned long long)alive);
+        base_event_put(ms->base, &e, "alive", "%llu", (unsigned long long)alive);
     }
     event_encode(&e, &b);
     event_fini(&e);
@@ -246,22 +247,22 @@ static int force_now(struct members *ms, const struct journal_status *s, node_se
 
 /* Refuses to evict nodes with signs of life below ALIVE_LEVEL, where every evicted node counts as off
  * (A16). */
-static int force_alive(const struct members *ms, node_set alive, struct err *err)
+static int check_can_evict_alive(const struct members *ms, node_set alive, struct err *err)
 {
-    if (alive == 0 || ms->replica->st->level >= ALIVE_LEVEL) {
+    if (alive == 0 || ms->local->st->level >= ALIVE_LEVEL) {
         return 0;
     }
     (void)err_set(err, RC_REFUSED,
                   "forcing quorum without nodes that may still be running requires cluster feature level %u, "
                   "but the cluster is at level %u (A16)",
-                  ALIVE_LEVEL, ms->replica->st->level);
+                  ALIVE_LEVEL, ms->local->st->level);
     err_hint(err, "power those nodes off, wait until the storage has released their locks, then run: "
                   "clusterctl quorum force");
     return RC_REFUSED;
 }
 
-int members_force(struct members *ms, node_set down, node_set alive, const char *by, bool off,
-                  struct err *err)
+int members_force_quorum(struct members *ms, node_set down, node_set alive, const char *by, bool off,
+                         struct err *err)
 {
     struct journal_status *status = malloc(sizeof *status);
     node_set given = 0;
@@ -270,13 +271,13 @@ int members_force(struct members *ms, node_set down, node_set alive, const char 
     if (status == NULL) {
         return err_set(err, RC_NO_MEMORY, "out of memory");
     }
-    journal_status(ms->replica->j, status);
-    rc = force_check(ms, status, down, &given, err);
+    journal_status(ms->local->j, status);
+    rc = check_can_force_quorum(ms, status, down, &given, err);
     if (rc == 0) {
-        rc = force_alive(ms, alive & given, err);
+        rc = check_can_evict_alive(ms, alive & given, err);
     }
     if (rc == 0) {
-        rc = force_now(ms, status, given, alive & given, by, off, err);
+        rc = start_forced_quorum(ms, status, given, alive & given, by, off, err);
     }
     free(status);
     return rc;

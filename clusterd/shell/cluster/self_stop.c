@@ -7,14 +7,14 @@
 #include "core/timing.h"
 #include "shell/run/agent_output.h"
 
-#define UUID_LEN     36
-#define ASK_PERCENT  95  /* the agent's timeout; it kills the VM itself at about FORCE_PERCENT */
-#define LATE_PERCENT 300 /* until then, libvirt may still complete a killed agent's request */
+#define UUID_LEN             36
+#define SHUTDOWN_END_PERCENT 95  /* the agent's timeout; it kills the VM itself at about FORCE_PERCENT */
+#define LATE_PERCENT         300 /* until then, libvirt may still complete a killed agent's request */
 
-static uint32_t left_ms(const struct self_stop *s, unsigned percent, uint32_t least)
+static uint32_t agent_timeout_ms(const struct self_stop *s, unsigned percent, uint32_t least)
 {
     uint64_t end = lease_after_ms(s->lease, percent);
-    uint32_t past = lease_past_ms(s->lease);
+    uint32_t past = lease_overdue_ms(s->lease);
 
     least = past > least ? past : least;
     return end > s->base->now + least ? (uint32_t)(end - s->base->now) : least;
@@ -24,30 +24,30 @@ static uint32_t left_ms(const struct self_stop *s, unsigned percent, uint32_t le
 
 /* Returns true if other nodes may restart this node's VMs after a timeout, and so rely on the VMs being
  * stopped here. That is the case with a watchdog (W2) or disk fencing (D7). */
-static bool is_relied_on(const struct self_stop *s)
+static bool others_rely_on_stop(const struct self_stop *s)
 {
-    const struct state *st = replica_known(s->replica);
+    const struct state *st = local_state_last_known(s->local);
     uint32_t self = s->base->cfg.self;
 
-    return s->lease->pulse->bound || state_fences_of(st, self) > fences_of_power(st, self);
+    return s->lease->pulse->bound || state_fences_of(st, self) > count_power_fences(st, self);
 }
 
-enum no_quorum self_stop_way(const struct self_stop *s)
+enum no_quorum self_stop_policy(const struct self_stop *s)
 {
-    enum no_quorum way = (enum no_quorum)replica_known(s->replica)->opt.no_quorum;
+    enum no_quorum way = (enum no_quorum)local_state_last_known(s->local)->opt.no_quorum;
 
     return way == NO_QUORUM_RESET && !s->lease->pulse->bound ? NO_QUORUM_STOP : way;
 }
 
 /* Returns true if paused VMs may stay paused instead of being killed. */
-static bool spares_paused(const struct self_stop *s)
+static bool keeps_paused_vms(const struct self_stop *s)
 {
-    return self_stop_way(s) == NO_QUORUM_PAUSE && !(s->forced && is_relied_on(s));
+    return self_stop_policy(s) == NO_QUORUM_PAUSE && !(s->forced && others_rely_on_stop(s));
 }
 
 /* ---- remembering paused VMs, because libvirt may hang later ---- */
 
-static bool is_noted(const struct buf *paused, const char *uuid)
+static bool was_seen_paused(const struct buf *paused, const char *uuid)
 {
     for (size_t at = 0; at + UUID_LEN <= paused->len; at += UUID_LEN) {
         if (memcmp(paused->data + at, uuid, UUID_LEN) == 0) {
@@ -58,11 +58,11 @@ static bool is_noted(const struct buf *paused, const char *uuid)
 }
 
 /* Uses this inventory, or the last known state if the inventory cannot tell. */
-static bool stands_paused(const struct self_stop *s, const struct listing *list, const char *uuid)
+static bool is_vm_paused(const struct self_stop *s, const struct listing *list, const char *uuid)
 {
     enum obs_state obs = list != NULL && list->reachable ? listing_obs(list, uuid) : OBS_UNKNOWN;
 
-    return obs == OBS_PAUSED || (obs == OBS_UNKNOWN && is_noted(&s->paused, uuid));
+    return obs == OBS_PAUSED || (obs == OBS_UNKNOWN && was_seen_paused(&s->paused, uuid));
 }
 
 static void note_paused(struct self_stop *s, const struct listing *list)
@@ -70,7 +70,7 @@ static void note_paused(struct self_stop *s, const struct listing *list)
     struct buf now = BUF_INIT;
 
     for (unsigned i = 0; i < list->n; i++) {
-        if (stands_paused(s, list, list->vm[i].uuid)) {
+        if (is_vm_paused(s, list, list->vm[i].uuid)) {
             buf_raw(&now, list->vm[i].uuid, UUID_LEN);
         }
     }
@@ -91,7 +91,7 @@ void self_stop_done(struct self_stop *s, struct run *r, const struct run_result 
 
 /* ---- stopping or pausing a VM ---- */
 
-static void halt(struct self_stop *s, const struct vm *vm)
+static void pause_vm(struct self_stop *s, const struct vm *vm)
 {
     struct run *r = run_new(s->runs, RUN_SELF_STOP);
     struct params param = {0};
@@ -100,16 +100,17 @@ static void halt(struct self_stop *s, const struct vm *vm)
         return;
     }
     base_log(s->base, LOG_L_WARNING, "no quorum: pausing VM '%s'", vm->name);
-    if (run_vm_agent(s->runs, r, vm, "pause", left_ms(s, ASK_PERCENT, 100), &param) != 0) {
+    if (run_vm_agent(s->runs, r, vm, "pause", agent_timeout_ms(s, SHUTDOWN_END_PERCENT, 100), &param) != 0) {
         run_free(s->runs, r);
     }
 }
 
-static void stop(struct self_stop *s, const struct vm *vm)
+static void stop_vm(struct self_stop *s, const struct vm *vm)
 {
     struct run *r = run_new(s->runs, RUN_SELF_STOP);
     struct params param = {0};
-    uint32_t timeout = s->forced ? left_ms(s, 100, 1000) : left_ms(s, ASK_PERCENT, 100);
+    uint32_t timeout =
+        s->forced ? agent_timeout_ms(s, 100, 1000) : agent_timeout_ms(s, SHUTDOWN_END_PERCENT, 100);
 
     if (r == NULL) {
         return;
@@ -127,7 +128,7 @@ static void stop(struct self_stop *s, const struct vm *vm)
 }
 
 /* Returns true if an agent is already working on the VM. In the kill stage, only a forced stop counts. */
-static bool is_ending(const struct self_stop *s, const struct vm *vm)
+static bool has_agent_running(const struct self_stop *s, const struct vm *vm)
 {
     for (const struct run *r = s->runs->first; r != NULL; r = r->next) {
         if (strcmp(r->uuid, vm->uuid) == 0 && !r->cancelled && (r->force || !s->forced)) {
@@ -138,29 +139,30 @@ static bool is_ending(const struct self_stop *s, const struct vm *vm)
 }
 
 /* Stops or pauses one VM as the policy requires. Returns false if the VM needs no further attention. */
-static bool consider(struct self_stop *s, const struct vm *vm, const struct listing *list)
+static bool stop_or_pause_vm(struct self_stop *s, const struct vm *vm, const struct listing *list)
 {
     bool comes = list != NULL && listing_obs(list, vm->uuid) == OBS_INCOMING;
 
-    if (spares_paused(s) && stands_paused(s, list, vm->uuid)) {
+    if (keeps_paused_vms(s) && is_vm_paused(s, list, vm->uuid)) {
         return false;
     }
-    if (is_ending(s, vm)) {
+    if (has_agent_running(s, vm)) {
         return true;
     }
-    if (self_stop_way(s) == NO_QUORUM_RESET && !s->forced) {
+    if (self_stop_policy(s) == NO_QUORUM_RESET && !s->forced) {
         s->reset_ms = s->reset_ms != 0 ? s->reset_ms : s->base->now;
-    } else if (spares_paused(s) && !s->forced && !comes) {
-        halt(s, vm);
+    } else if (keeps_paused_vms(s) && !s->forced && !comes) {
+        pause_vm(s, vm);
     } else {
-        stop(s, vm); /* includes VMs that could not be paused in time */
+        stop_vm(s, vm); /* includes VMs that could not be paused in time */
     }
     return true;
 }
 
 /* Stops VMs that clusterd started but the state does not list, because the journal was lost. Returns true
  * if there are any. */
-static bool end_unknown(struct self_stop *s, const struct state *st, const struct listing *list, bool *open)
+static bool stop_unlisted_vms(struct self_stop *s, const struct state *st, const struct listing *list,
+                              bool *open)
 {
     struct vm vm = {0};
     bool any = false;
@@ -174,7 +176,7 @@ static bool end_unknown(struct self_stop *s, const struct state *st, const struc
         any = true;
         memcpy(vm.uuid, v->uuid, sizeof vm.uuid);
         memcpy(vm.name, v->uuid, sizeof v->uuid);
-        *open = consider(s, &vm, list) || *open;
+        *open = stop_or_pause_vm(s, &vm, list) || *open;
     }
     return any;
 }
@@ -192,7 +194,7 @@ static bool may_be_here(const struct self_stop *s, const struct listing *list, c
     return seen;
 }
 
-static bool is_busy(const struct self_stop *s)
+static bool any_vm_agent_runs(const struct self_stop *s)
 {
     for (const struct run *r = s->runs->first; r != NULL; r = r->next) {
         if (r->uuid[0] != '\0') {
@@ -202,13 +204,13 @@ static bool is_busy(const struct self_stop *s)
     return false;
 }
 
-void self_stop_go_on(struct self_stop *s, const struct listing *list)
+void self_stop_on_inventory(struct self_stop *s, const struct listing *list)
 {
-    const struct state *st = replica_known(s->replica);
+    const struct state *st = local_state_last_known(s->local);
     uint32_t pause = st->opt.no_quorum_timeout_ms / 40;
     bool told = list != NULL && list->reachable, any = !told, open = !told;
 
-    if (!s->begun || !lease_is_over(s->lease)) { /* after a stall, queued messages are read first */
+    if (!s->begun || !lease_is_expired(s->lease)) { /* after a stall, queued messages are read first */
         return;
     }
     if (told) {
@@ -221,12 +223,12 @@ void self_stop_go_on(struct self_stop *s, const struct listing *list)
             continue;
         }
         any = true;
-        open = consider(s, vm, list) || open;
+        open = stop_or_pause_vm(s, vm, list) || open;
     }
-    any = ((told || (list != NULL && s->forced)) && end_unknown(s, st, list, &open)) || any;
+    any = ((told || (list != NULL && s->forced)) && stop_unlisted_vms(s, st, list, &open)) || any;
     /* Exclusive mounts also keep the watchdog armed, because other nodes mount them after the reset time
      * (W1, D5). */
-    s->ended = told && !any && !is_busy(s) && !node_holds_mounts(st, s->base->cfg.self);
+    s->ended = told && !any && !any_vm_agent_runs(s) && !node_holds_mounts(st, s->base->cfg.self);
     pause = pause < 1000 ? pause : 1000;
     open = open || s->runs->first != NULL || s->base->now < lease_after_ms(s->lease, LATE_PERCENT);
     s->look_ms = s->base->now + (open ? pause : st->opt.monitor_interval_ms);
@@ -234,7 +236,7 @@ void self_stop_go_on(struct self_stop *s, const struct listing *list)
 
 /* Begins the kill stage. Cancels running agents, such as a slow shutdown or a start. Without waiting for
  * an inventory, kills the VMs that the state places here and those already asked to shut down. */
-static void force(struct self_stop *s)
+static void begin_kill_stage(struct self_stop *s)
 {
     s->forced = true;
     for (struct run *r = s->runs->first; r != NULL; r = r->next) {
@@ -242,23 +244,23 @@ static void force(struct self_stop *s)
             s->base->p.run.cancel(s->base->p.run.ctx, r->id);
         }
     }
-    self_stop_go_on(s, NULL);
+    self_stop_on_inventory(s, NULL);
     for (struct run *r = s->runs->first; r != NULL; r = r->next) {
-        const struct vm *vm = state_vm_by_uuid(replica_known(s->replica), r->uuid);
+        const struct vm *vm = state_vm_by_uuid(local_state_last_known(s->local), r->uuid);
         struct vm unknown = {0};
 
         memcpy(unknown.uuid, r->uuid, sizeof unknown.uuid);
         memcpy(unknown.name, r->uuid, sizeof r->uuid);
         vm = vm != NULL ? vm : &unknown;
-        if (r->purpose == RUN_SELF_STOP && !is_ending(s, vm)) {
-            (void)consider(s, vm, NULL);
+        if (r->purpose == RUN_SELF_STOP && !has_agent_running(s, vm)) {
+            (void)stop_or_pause_vm(s, vm, NULL);
         }
     }
     s->look_ms = s->base->now;
 }
 
 /* Cancels self-fencing after quorum has returned. */
-static void call_off(struct self_stop *s)
+static void cancel_self_stop(struct self_stop *s)
 {
     base_log(s->base, LOG_L_NOTICE, "quorum is restored: no more VMs will be stopped or paused");
     s->begun = s->forced = s->ended = false;
@@ -269,10 +271,10 @@ static void call_off(struct self_stop *s)
             run_cancel(s->runs, r);
         }
     }
-    inventory_ask(s->inventory, true);
+    inventory_request(s->inventory, true);
 }
 
-static void begin(struct self_stop *s)
+static void begin_self_stop(struct self_stop *s)
 {
     static const char *const ways[] = {
         [NO_QUORUM_STOP] = "stopping the VMs on this node",
@@ -282,26 +284,26 @@ static void begin(struct self_stop *s)
     s->begun = true;
     s->look_ms = s->base->now;
     base_log(s->base, LOG_L_WARNING, "no quorum for %s: %s (no_quorum_timeout_ms=%u)",
-             duration_text((int64_t)(s->base->now - lease_heard_ms(s->lease))).text, ways[self_stop_way(s)],
-             replica_known(s->replica)->opt.no_quorum_timeout_ms);
+             duration_text((int64_t)(s->base->now - lease_last_contact_ms(s->lease))).text,
+             ways[self_stop_policy(s)], local_state_last_known(s->local)->opt.no_quorum_timeout_ms);
 }
 
 void self_stop_consider(struct self_stop *s)
 {
-    replica_forget(s->replica);
+    local_state_drop_last_known(s->local);
     lease_consider(s->lease);
-    status_log_spared(s->status);
-    if (s->begun && s->base->now < lease_begin_ms(s->lease)) {
-        call_off(s);
+    status_log_disk_failure(s->status);
+    if (s->begun && s->base->now < lease_stop_due_ms(s->lease)) {
+        cancel_self_stop(s);
     }
-    if (!lease_is_over(s->lease)) {
+    if (!lease_is_expired(s->lease)) {
         return;
     }
     if (!s->begun) {
-        begin(s);
+        begin_self_stop(s);
     }
     if (!s->forced && s->base->now >= lease_after_ms(s->lease, FORCE_PERCENT)) {
-        force(s);
+        begin_kill_stage(s);
     }
     if (!s->runs->inventory && s->base->now >= s->look_ms) {
         inventory_start(s->inventory);
@@ -312,7 +314,7 @@ uint64_t self_stop_next_ms(const struct self_stop *s)
 {
     uint64_t next;
 
-    if (!lease_is_over(s->lease)) {
+    if (!lease_is_expired(s->lease)) {
         return lease_end_ms(s->lease);
     }
     next = s->runs->inventory ? NEVER : s->look_ms;
@@ -322,7 +324,7 @@ uint64_t self_stop_next_ms(const struct self_stop *s)
     return next;
 }
 
-const char *self_stop_says(const struct self_stop *s)
+const char *self_stop_status_text(const struct self_stop *s)
 {
     if (!s->begun) {
         return NULL;
@@ -333,8 +335,8 @@ const char *self_stop_says(const struct self_stop *s)
     if (s->reset_ms != 0) {
         return "the watchdog will reset this host, which kills its VMs (no_quorum=reset)";
     }
-    return spares_paused(s) ? "the VMs on this node are paused until quorum is restored (no_quorum=pause)"
-                            : "the VMs on this node are being stopped";
+    return keeps_paused_vms(s) ? "the VMs on this node are paused until quorum is restored (no_quorum=pause)"
+                               : "the VMs on this node are being stopped";
 }
 
 void self_stop_fini(struct self_stop *s)

@@ -4,32 +4,32 @@
 
 #define EMPTY_MS 60000 /* on a node without VMs, a clusterd that hangs this long causes a reset */
 #define AGAIN_MS 1000
-#define FREE     UINT64_MAX /* no limit, because no node relies on the watchdog */
+#define NO_LIMIT UINT64_MAX /* no limit, because no node relies on the watchdog */
 
-static const struct watchdog_port *port(const struct watchdog *w)
+static const struct watchdog_port *get_watchdog_port(const struct watchdog *w)
 {
     return &w->base->p.watchdog;
 }
 
 /* Returns this node's entry in the state if it describes the current boot, even from an earlier daemon. */
-static const struct node *known_self(const struct watchdog *w)
+static const struct node *self_in_this_boot(const struct watchdog *w)
 {
-    const struct node *n = state_node(replica_known(w->replica), w->base->cfg.self);
+    const struct node *n = state_node(local_state_last_known(w->local), w->base->cfg.self);
 
     return n != NULL && strcmp(n->boot, w->base->cfg.boot) == 0 ? n : NULL;
 }
 
-/* Returns how long after the last answered heartbeat the watchdog may be fed, or FREE. */
-static uint64_t bound_ms(const struct watchdog *w)
+/* Returns how long after the last answered heartbeat the watchdog may be fed, or NO_LIMIT. */
+static uint64_t lease_span_ms(const struct watchdog *w)
 {
-    const struct node *n = known_self(w);
-    uint64_t bound = FREE, asked;
+    const struct node *n = self_in_this_boot(w);
+    uint64_t bound = NO_LIMIT, asked;
 
     if (n != NULL && n->armed_ms != 0) {
         bound = n->armed_ms - n->watchdog_ms;
     }
     if (w->asked_ms != 0 && proposal_waits(w->proposals, EV_NODE_ARMED)) {
-        asked = w->asked_ms - port(w)->timeout_ms;
+        asked = w->asked_ms - get_watchdog_port(w)->timeout_ms;
         bound = asked < bound ? asked : bound;
     }
     return bound;
@@ -37,14 +37,14 @@ static uint64_t bound_ms(const struct watchdog *w)
 
 /* Returns the self-fencing time to announce: 0 if there is no trusted watchdog (W4, W6) or the cluster is
  * disarmed (N4). */
-static uint32_t wanted_ms(const struct watchdog *w)
+static uint32_t wanted_self_fence_ms(const struct watchdog *w)
 {
-    const struct state *s = w->replica->st;
+    const struct state *s = w->local->st;
 
-    if (port(w)->lease == NULL || !port(w)->trusted || s->disarm.index != 0) {
+    if (get_watchdog_port(w)->lease == NULL || !get_watchdog_port(w)->trusted || s->disarm.index != 0) {
         return 0;
     }
-    return lease_whole_ms(w->lease) + port(w)->timeout_ms;
+    return lease_duration_ms(w->lease) + get_watchdog_port(w)->timeout_ms;
 }
 
 static bool announcement_is_due(const struct watchdog *w, const struct node *self, uint32_t wanted)
@@ -52,23 +52,23 @@ static bool announcement_is_due(const struct watchdog *w, const struct node *sel
     if (self == NULL || (self->state != NODE_ONLINE && self->state != NODE_JOINING)) {
         return false;
     }
-    if (self->armed_ms == wanted || w->replica->st->level < event_level(EV_NODE_ARMED)) {
+    if (self->armed_ms == wanted || w->local->st->level < event_level(EV_NODE_ARMED)) {
         return false;
     }
     if (w->base->leaving || w->base->now < w->again_ms) {
         return false;
     }
-    if (proposal_waits(w->proposals, EV_NODE_ARMED) || !replica_is_current(w->replica)) {
+    if (proposal_waits(w->proposals, EV_NODE_ARMED) || !local_state_is_current(w->local)) {
         return false;
     }
     /* Until a heartbeat is answered, the previous announcement stays. */
     return wanted == 0 || w->pulse->held_ms != 0;
 }
 
-static void promise(struct watchdog *w)
+static void announce_self_fence_time(struct watchdog *w)
 {
-    const struct node *self = replica_self(w->replica);
-    uint32_t wanted = wanted_ms(w);
+    const struct node *self = local_state_self(w->local);
+    uint32_t wanted = wanted_self_fence_ms(w);
     struct event e;
 
     if (!announcement_is_due(w, self, wanted)) {
@@ -77,7 +77,7 @@ static void promise(struct watchdog *w)
     event_init(&e, EV_NODE_ARMED);
     e.node = w->base->cfg.self;
     e.num = wanted;
-    e.index = wanted != 0 ? port(w)->timeout_ms : 0;
+    e.index = wanted != 0 ? get_watchdog_port(w)->timeout_ms : 0;
     if (propose(w->proposals, &e, 0) == 0) {
         w->asked_ms = wanted;
     }
@@ -85,13 +85,13 @@ static void promise(struct watchdog *w)
     event_fini(&e);
 }
 
-static void say_starved(struct watchdog *w, bool starved)
+static void log_feeding_change(struct watchdog *w, bool starved)
 {
     if (starved && !w->starved) {
         base_log(w->base, LOG_L_ERROR,
                  "alarm: self-fencing: this node has lost contact with the majority and still has VMs; the "
                  "watchdog will reset this host in %.1f s%s (W1)",
-                 port(w)->timeout_ms / 1e3,
+                 get_watchdog_port(w)->timeout_ms / 1e3,
                  w->self_stop->reset_ms != 0 ? " because no_quorum=reset is set" : "");
     } else if (!starved && w->starved) {
         base_log(w->base, LOG_L_NOTICE, "self-fencing is cancelled: clusterd is feeding the watchdog again");
@@ -101,10 +101,10 @@ static void say_starved(struct watchdog *w, bool starved)
 
 /* Disarms the watchdog, which is allowed only after the withdrawal is committed (W3). This happens when
  * the daemon shuts down, or clusterd.conf no longer names the watchdog. */
-static void release(struct watchdog *w)
+static void release_watchdog(struct watchdog *w)
 {
     if (!w->released) {
-        port(w)->release(port(w)->ctx);
+        get_watchdog_port(w)->release(get_watchdog_port(w)->ctx);
     }
     w->released = true;
 }
@@ -113,51 +113,51 @@ static void release(struct watchdog *w)
  * Returns until when the watchdog may be fed. A new daemon keeps the previous daemon's lease until its own
  * session is in the state, because the state may be outdated before that.
  */
-static uint64_t until_ms(struct watchdog *w)
+static uint64_t feed_until_ms(struct watchdog *w)
 {
-    uint64_t bound = bound_ms(w), until, empty = w->base->now + EMPTY_MS;
+    uint64_t bound = lease_span_ms(w), until, empty = w->base->now + EMPTY_MS;
 
-    w->joined = w->joined || replica_self(w->replica) != NULL;
+    w->joined = w->joined || local_state_self(w->local) != NULL;
     if (!w->joined) {
-        until = port(w)->held_ms != 0 ? port(w)->held_ms : FREE;
-    } else if (bound == FREE) {
-        until = FREE;
+        until = get_watchdog_port(w)->held_ms != 0 ? get_watchdog_port(w)->held_ms : NO_LIMIT;
+    } else if (bound == NO_LIMIT) {
+        until = NO_LIMIT;
     } else {
-        until = w->pulse->held_ms != 0 ? w->pulse->held_ms + bound : port(w)->held_ms;
+        until = w->pulse->held_ms != 0 ? w->pulse->held_ms + bound : get_watchdog_port(w)->held_ms;
     }
-    w->pulse->bound = until != FREE;
+    w->pulse->bound = until != NO_LIMIT;
     if (w->self_stop->reset_ms != 0 && w->self_stop->reset_ms < until) {
         return w->self_stop->reset_ms; /* no_quorum=reset */
     }
     /* A node whose VMs have all stopped keeps feeding the watchdog (C4). */
-    return w->self_stop->ended && lease_is_over(w->lease) && until < empty ? empty : until;
+    return w->self_stop->ended && lease_is_expired(w->lease) && until < empty ? empty : until;
 }
 
 void watchdog_consider(struct watchdog *w)
 {
     uint64_t until;
 
-    w->pulse->wanted = port(w)->lease != NULL && !w->released;
-    promise(w);
+    w->pulse->wanted = get_watchdog_port(w)->lease != NULL && !w->released;
+    announce_self_fence_time(w);
     if (!w->pulse->wanted) {
         w->pulse->bound = false;
         return;
     }
-    until = until_ms(w);
-    if (until == FREE && (w->base->leaving || port(w)->retired)) {
-        release(w);
+    until = feed_until_ms(w);
+    if (until == NO_LIMIT && (w->base->leaving || get_watchdog_port(w)->retired)) {
+        release_watchdog(w);
         return;
     }
     if (until != w->until_ms) {
         w->until_ms = until;
-        port(w)->lease(port(w)->ctx, until, bound_ms(w));
+        get_watchdog_port(w)->lease(get_watchdog_port(w)->ctx, until, lease_span_ms(w));
     }
-    say_starved(w, w->base->now >= until);
+    log_feeding_change(w, w->base->now >= until);
 }
 
 uint64_t watchdog_next_ms(const struct watchdog *w)
 {
-    if (!w->pulse->wanted || w->until_ms == FREE || w->starved) {
+    if (!w->pulse->wanted || w->until_ms == NO_LIMIT || w->starved) {
         return NEVER;
     }
     return w->until_ms > w->base->now + EMPTY_MS / 2 ? w->until_ms - EMPTY_MS / 2 : w->until_ms;

@@ -16,7 +16,7 @@
 
 struct watchdog {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct pulse *pulse;
     struct lease *lease;
     struct proposals *proposals;

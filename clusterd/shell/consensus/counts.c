@@ -2,7 +2,7 @@
 
 void counts_consider(struct counts *c)
 {
-    const struct replica *r = c->replica;
+    const struct local_state *r = c->local;
     bool leads = journal_is_coordinator(r->j) && r->st->term == r->term;
 
     if (leads && !c->leads) {
@@ -13,7 +13,7 @@ void counts_consider(struct counts *c)
     c->leads = leads;
 }
 
-void counts_anew(struct counts *c)
+void counts_on_state_replaced(struct counts *c)
 {
     c->leads = false;
 }
@@ -22,6 +22,6 @@ void counts_get(const struct counts *c, struct tally *out)
 {
     *out = c->sum;
     if (c->leads) {
-        tally_add(out, &c->replica->st->tally, &c->begin);
+        tally_add(out, &c->local->st->tally, &c->begin);
     }
 }

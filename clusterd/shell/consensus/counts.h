@@ -8,7 +8,7 @@
 #include "shell/base/local_state.h"
 
 struct counts {
-    const struct replica *replica;
+    const struct local_state *local;
     bool leads;
     struct tally sum;   /* totals from this daemon's earlier terms as coordinator */
     struct tally begin; /* the state's tally when the current term began */
@@ -17,7 +17,7 @@ struct counts {
 /* Call after each applied entry and each change of coordinator. */
 void counts_consider(struct counts *c);
 /* Call when the state is replaced. */
-void counts_anew(struct counts *c);
+void counts_on_state_replaced(struct counts *c);
 void counts_get(const struct counts *c, struct tally *out);
 
 #endif

@@ -13,7 +13,7 @@
 #define LARGE_VMS   512
 #define AGAIN_MS    2000 /* repeat interval during a mismatch, as a node may have resynchronized */
 
-static bool is_point(const struct state *st, const struct event *e)
+static bool is_digest_point(const struct state *st, const struct event *e)
 {
     uint64_t every = st->vms < LARGE_VMS ? EVERY_SMALL : EVERY_LARGE;
 
@@ -36,7 +36,7 @@ static const struct digest_report *report_at(const struct digest *d, uint32_t no
     return NULL;
 }
 
-static void keep(struct digest *d, uint32_t node, const struct digest_report *r)
+static void store_report(struct digest *d, uint32_t node, const struct digest_report *r)
 {
     if (report_at(d, node, r->term, r->index) == NULL) {
         d->report[node][d->next[node]++ % DIGESTS_KEPT] = *r;
@@ -48,7 +48,7 @@ struct weight {
 };
 
 /* The witness holds no state, so it is not counted. */
-static void add(struct weight *t, const struct journal_member *m)
+static void add_member_weight(struct weight *t, const struct journal_member *m)
 {
     t->votes += m->kind == JOURNAL_NODE ? m->votes : 0;
     t->nodes += m->kind == JOURNAL_NODE && m->incarnation != 0;
@@ -56,10 +56,10 @@ static void add(struct weight *t, const struct journal_member *m)
 
 /* Counts the members that reported the same digest as r for its entry. *silent gets the present members
  * that have not reported yet, and *all every member that has ever joined. */
-static struct weight count(const struct digest *d, const struct digest_report *r, struct weight *silent,
-                           struct weight *all)
+static struct weight count_agreeing(const struct digest *d, const struct digest_report *r,
+                                    struct weight *silent, struct weight *all)
 {
-    const struct journal_members *m = journal_members(d->replica->j);
+    const struct journal_members *m = journal_members(d->local->j);
     struct weight same = {0};
 
     *silent = *all = same;
@@ -67,31 +67,31 @@ static struct weight count(const struct digest *d, const struct digest_report *r
         const struct journal_member *member = &m->v[i];
         const struct digest_report *said;
 
-        add(all, member);
+        add_member_weight(all, member);
         if (member->node > NODES_MAX) {
             continue;
         }
         said = report_at(d, member->node, r->term, r->index);
         if (said == NULL && (d->presence->group & NODE_BIT(member->node)) != 0) {
-            add(silent, member);
+            add_member_weight(silent, member);
         } else if (said != NULL && hash_eq(said->digest, r->digest)) {
-            add(&same, member);
+            add_member_weight(&same, member);
         }
     }
     return same;
 }
 
-static bool is_most(struct weight t, struct weight all)
+static bool is_majority(struct weight t, struct weight all)
 {
     return 2 * t.votes > all.votes && 2 * t.nodes > all.nodes;
 }
 
-static struct weight sum(struct weight a, struct weight b)
+static struct weight sum_weights(struct weight a, struct weight b)
 {
     return (struct weight){a.votes + b.votes, a.nodes + b.nodes};
 }
 
-static void say(struct digest *d, uint64_t index, const char *text)
+static void raise_mismatch_alarm(struct digest *d, uint64_t index, const char *text)
 {
     if (strcmp(d->why, text) != 0) {
         snprintf(d->why, sizeof d->why, "%s", text);
@@ -99,53 +99,56 @@ static void say(struct digest *d, uint64_t index, const char *text)
     }
 }
 
-static void differs(struct digest *d, const struct digest_report *own, uint32_t node,
-                    const struct digest_report *other)
+static void handle_mismatch(struct digest *d, const struct digest_report *own, uint32_t node,
+                            const struct digest_report *other)
 {
-    struct weight all, silent, mine = count(d, own, &silent, &all), theirs = count(d, other, &silent, &all);
+    struct weight all, silent, mine = count_agreeing(d, own, &silent, &all),
+                               theirs = count_agreeing(d, other, &silent, &all);
     char text[JOURNAL_TEXT_MAX];
 
     /* While votes are suspended, one may be being restored right now, possibly this node's. Discarding the
      * journal could then leave the cluster without a majority, so check again first (A9). */
-    if (is_most(theirs, all) && all.votes < all.nodes && (d->doubt_ms == 0 || d->base->now < d->doubt_ms)) {
+    if (is_majority(theirs, all) && all.votes < all.nodes &&
+        (d->doubt_ms == 0 || d->base->now < d->doubt_ms)) {
         d->disputed = true;
         d->doubt = *own;
         d->doubt_ms = d->doubt_ms != 0 ? d->doubt_ms : d->base->now + AGAIN_MS;
         snprintf(text, sizeof text,
                  "this node's cluster state differs from the majority's; checking again before replacing it "
                  "with the majority's state (A14)");
-        say(d, own->index, text);
-    } else if (is_most(theirs, all)) {
+        raise_mismatch_alarm(d, own->index, text);
+    } else if (is_majority(theirs, all)) {
         d->outvoted = true;
         snprintf(text, sizeof text,
                  "this node's cluster state differs from the majority's; this node takes no action until it "
                  "has resynchronized (A14)");
-        say(d, own->index, text);
-    } else if (is_most(mine, all)) {
+        raise_mismatch_alarm(d, own->index, text);
+    } else if (is_majority(mine, all)) {
         d->disputed = false;
         snprintf(text, sizeof text,
                  "the cluster state of node %u differs from the majority's; that node will copy the "
                  "majority's state automatically (A14)",
                  node);
-        say(d, own->index, text);
-    } else if (!is_most(sum(mine, silent), all) && !is_most(sum(theirs, silent), all)) {
+        raise_mismatch_alarm(d, own->index, text);
+    } else if (!is_majority(sum_weights(mine, silent), all) &&
+               !is_majority(sum_weights(theirs, silent), all)) {
         d->disputed = true;
         snprintf(text, sizeof text,
                  "this node and node %u have different versions of the cluster state, and no majority agrees "
                  "with either; the cluster makes no decisions, and VMs keep running (A14)",
                  node);
-        say(d, own->index, text);
+        raise_mismatch_alarm(d, own->index, text);
     }
 }
 
 /* Compares this node's digest for one entry with all reports received for it. */
-static void judge(struct digest *d, uint64_t term, uint64_t index)
+static void compare_digests(struct digest *d, uint64_t term, uint64_t index)
 {
     const struct digest_report *own = report_at(d, d->base->cfg.self, term, index);
     struct weight all, silent;
     bool equal = true;
 
-    if (own == NULL || d->outvoted || d->replica->rebuild) {
+    if (own == NULL || d->outvoted || d->local->rebuild) {
         return;
     }
     for (uint32_t node = 1; node <= NODES_MAX; node++) {
@@ -153,10 +156,10 @@ static void judge(struct digest *d, uint64_t term, uint64_t index)
 
         if (other != NULL && !hash_eq(other->digest, own->digest)) {
             equal = false;
-            differs(d, own, node, other);
+            handle_mismatch(d, own, node, other);
         }
     }
-    if (!equal || !is_most(count(d, own, &silent, &all), all)) {
+    if (!equal || !is_majority(count_agreeing(d, own, &silent, &all), all)) {
         return;
     }
     d->disputed = false;
@@ -166,9 +169,9 @@ static void judge(struct digest *d, uint64_t term, uint64_t index)
     }
 }
 
-static void tell(struct digest *d)
+static void send_digest(struct digest *d)
 {
-    struct digest_report r = {d->replica->st->term, d->replica->st->index, state_digest(d->replica->st)};
+    struct digest_report r = {d->local->st->term, d->local->st->index, state_digest(d->local->st)};
     struct buf b = BUF_INIT;
 
     if (hash_eq(r.digest, (struct hash){0, 0})) {
@@ -185,13 +188,13 @@ static void tell(struct digest *d)
         outbox_send(d->outbox, b.data, b.len);
     }
     buf_fini(&b);
-    keep(d, d->base->cfg.self, &r);
-    judge(d, r.term, r.index);
+    store_report(d, d->base->cfg.self, &r);
+    compare_digests(d, r.term, r.index);
 }
 
 /* Returns true if a later committed entry is also a join. When many daemons start together, one digest
  * after the last join checks them all. */
-static bool announcement_follows(const struct replica *r)
+static bool another_join_follows(const struct local_state *r)
 {
     const struct journal_entry *entry;
     bool found = false;
@@ -210,9 +213,9 @@ static bool announcement_follows(const struct replica *r)
 
 void digest_applied(struct digest *d, const struct event *e)
 {
-    if (d->replica->st->index > d->replica->replayed && is_point(d->replica->st, e) &&
-        !(e->kind == EV_NODE_UP && announcement_follows(d->replica))) {
-        tell(d);
+    if (d->local->st->index > d->local->replayed && is_digest_point(d->local->st, e) &&
+        !(e->kind == EV_NODE_UP && another_join_follows(d->local))) {
+        send_digest(d);
     }
 }
 
@@ -228,13 +231,13 @@ bool digest_message(struct digest *d, uint32_t from, struct rd *r)
         return false;
     }
     if (from != d->base->cfg.self) {
-        keep(d, from, &report);
-        judge(d, report.term, report.index);
+        store_report(d, from, &report);
+        compare_digests(d, report.term, report.index);
     }
     return true;
 }
 
-void digest_forget(struct digest *d)
+void digest_on_state_replaced(struct digest *d)
 {
     d->doubt_ms = 0;
     memset(d->report[d->base->cfg.self], 0, sizeof d->report[0]);
@@ -242,18 +245,18 @@ void digest_forget(struct digest *d)
 
 void digest_consider(struct digest *d)
 {
-    if (d->doubt_ms != 0 && d->base->now >= d->doubt_ms && !d->replica->rebuild) {
-        judge(d, d->doubt.term, d->doubt.index);
+    if (d->doubt_ms != 0 && d->base->now >= d->doubt_ms && !d->local->rebuild) {
+        compare_digests(d, d->doubt.term, d->doubt.index);
         d->doubt_ms = d->base->now + AGAIN_MS;
     }
     if (d->outvoted) {
         d->outvoted = d->disputed = false;
         d->doubt_ms = 0;
-        driver_begin_anew(d->driver, d->why);
+        driver_discard_journal(d->driver, d->why);
     }
-    if (d->disputed && d->base->now >= d->again_ms && !d->replica->rebuild) {
+    if (d->disputed && d->base->now >= d->again_ms && !d->local->rebuild) {
         d->again_ms = d->base->now + AGAIN_MS;
-        tell(d);
+        send_digest(d);
     }
 }
 
@@ -261,5 +264,5 @@ uint64_t digest_next_ms(const struct digest *d)
 {
     uint64_t doubt = d->doubt_ms != 0 ? d->doubt_ms : NEVER;
 
-    return !d->disputed || d->replica->rebuild ? NEVER : doubt < d->again_ms ? doubt : d->again_ms;
+    return !d->disputed || d->local->rebuild ? NEVER : doubt < d->again_ms ? doubt : d->again_ms;
 }

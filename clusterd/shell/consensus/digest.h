@@ -19,7 +19,7 @@ struct digest_report { /* a node's state digest after the given entry */
 
 struct digest {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct presence *presence;
     struct outbox *outbox;
     struct driver *driver;
@@ -36,7 +36,7 @@ struct digest {
 void digest_applied(struct digest *d, const struct event *e);
 /* Handles a SHELL_DIGEST message. Returns false if it is malformed. */
 bool digest_message(struct digest *d, uint32_t from, struct rd *r);
-void digest_forget(struct digest *d); /* call when this node's state is replaced */
+void digest_on_state_replaced(struct digest *d); /* call when this node's state is replaced */
 void digest_consider(struct digest *d);
 uint64_t digest_next_ms(const struct digest *d);
 

@@ -11,7 +11,7 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
     const char *wrong;
 
     trail_begin(d->trail, e, &row);
-    core_apply(d->replica->st, e, entry->term, entry->index, &a);
+    core_apply(d->local->st, e, entry->term, entry->index, &a);
     if (a.rc == RC_NO_MEMORY) {
         /* Only this node rejected the entry, so its state would diverge (S5). After a restart, it replays
          * the journal. */
@@ -21,7 +21,7 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
     if (!a.duplicate) {
         trail_end(d->trail, e, entry, &a, &row);
     }
-    wrong = a.broken != NULL ? a.broken : core_check_touched(d->replica->st);
+    wrong = a.broken != NULL ? a.broken : core_check_touched(d->local->st);
     if (wrong != NULL && d->broken == NULL) {
         d->broken = wrong;
         base_log(d->base, LOG_L_ERROR,
@@ -29,7 +29,7 @@ static void apply_event(struct driver *d, const struct event *e, const struct jo
                  "(journal): %s",
                  (unsigned long long)entry->index, wrong);
     }
-    d->replica->listener.applied(d->replica->listener.ctx, e, &a);
+    d->local->listener.applied(d->local->listener.ctx, e, &a);
 }
 
 /* Returns the feature level that a node needs to apply this entry (A13). */
@@ -64,8 +64,8 @@ static void apply_open(struct driver *d, const struct journal_entry *entry)
     e.origin = node;
     e.session = session;
     e.num = entry->term;
-    e.time_ms = d->replica->st->time_ms; /* OPEN has no timestamp, so keep the previous entry's */
-    d->replica->opened = entry->index;
+    e.time_ms = d->local->st->time_ms; /* OPEN has no timestamp, so keep the previous entry's */
+    d->local->opened = entry->index;
     apply_event(d, &e, entry);
     event_fini(&e);
 }
@@ -90,17 +90,17 @@ static void apply_data(struct driver *d, const struct journal_entry *entry)
 
 static void apply_upto(struct driver *d, uint64_t index)
 {
-    if (d->replica->rebuild) {
-        (void)replica_renew(d->replica, state_new(), 0);
+    if (d->local->rebuild) {
+        (void)local_state_replace(d->local, state_new(), 0);
     }
-    while (!d->base->failed && d->replica->applied < index) {
-        const struct journal_entry *entry = journal_entry_at(d->replica->j, d->replica->applied + 1);
+    while (!d->base->failed && d->local->applied < index) {
+        const struct journal_entry *entry = journal_entry_at(d->local->j, d->local->applied + 1);
 
         if (entry == NULL) {
             base_fail(
                 d->base,
                 "committed entry %llu is missing from this node's copy of the cluster database (journal)",
-                (unsigned long long)d->replica->applied + 1);
+                (unsigned long long)d->local->applied + 1);
             return;
         }
         if (entry->kind == JOURNAL_OPEN) {
@@ -108,21 +108,21 @@ static void apply_upto(struct driver *d, uint64_t index)
         } else if (entry->kind == JOURNAL_DATA) {
             apply_data(d, entry);
         } else {
-            d->replica->listener.changed(d->replica->listener.ctx, false); /* the members have changed */
+            d->local->listener.changed(d->local->listener.ctx, false); /* the members have changed */
         }
-        d->replica->applied++;
+        d->local->applied++;
     }
 }
 
 /* ---- actions ---- */
 
-static void role(struct driver *d, const struct journal_action *a, bool known)
+static void on_role_change(struct driver *d, const struct journal_action *a, bool known)
 {
-    bool new_term = known && a->role.term != d->replica->term;
+    bool new_term = known && a->role.term != d->local->term;
 
-    d->replica->term = new_term ? a->role.term : d->replica->term;
-    d->replica->coordinator = known ? a->role.node : 0;
-    d->replica->listener.changed(d->replica->listener.ctx, new_term);
+    d->local->term = new_term ? a->role.term : d->local->term;
+    d->local->coordinator = known ? a->role.node : 0;
+    d->local->listener.changed(d->local->listener.ctx, new_term);
     if (a->type == JOURNAL_SEARCHING) {
         base_log(d->base, LOG_L_INFO, "no coordinator: %s", a->text);
         return;
@@ -136,7 +136,7 @@ static void role(struct driver *d, const struct journal_action *a, bool known)
 }
 
 /* Handles this node's entry into a cluster. Job IDs are valid only within one cluster. */
-static void created(struct driver *d, const struct journal_action *a)
+static void on_cluster_joined(struct driver *d, const struct journal_action *a)
 {
     struct journal_status *status = malloc(sizeof *status);
 
@@ -144,12 +144,12 @@ static void created(struct driver *d, const struct journal_action *a)
         base_fail(d->base, "out of memory");
         return;
     }
-    journal_status(d->replica->j, status);
+    journal_status(d->local->j, status);
     if (status->cluster.lo != d->cluster.lo || status->cluster.hi != d->cluster.hi) {
         d->cluster = status->cluster;
-        d->replica->job_mark = 0;
-        d->replica->replayed = 0; /* the same holds for entry indexes */
-    } else if (journal_members(d->replica->j)->forced > d->persist->line && d->replica->job_mark > 0) {
+        d->local->job_mark = 0;
+        d->local->replayed = 0; /* the same holds for entry indexes */
+    } else if (journal_members(d->local->j)->forced > d->persist->forced_term && d->local->job_mark > 0) {
         /* A forced quorum discarded committed entries, so job IDs were reused (A16). This daemon cannot
          * tell which jobs it has already started, but a new daemon has started none (C2). */
         base_fail(d->base, "quorum was forced on other nodes while this node was absent; clusterd is "
@@ -163,12 +163,12 @@ static void created(struct driver *d, const struct journal_action *a)
 /* Stops corosync too if the journal is set aside because an operator removed this node. */
 static void leave_corosync(struct driver *d)
 {
-    if (replica_is_removed(d->replica) && d->base->p.member.ctx != NULL) {
+    if (local_state_is_removed(d->local) && d->base->p.member.ctx != NULL) {
         d->base->p.member.leave(d->base->p.member.ctx);
     }
 }
 
-static void carry_out(struct driver *d, const struct journal_action *a)
+static void run_journal_action(struct driver *d, const struct journal_action *a)
 {
     switch (a->type) {
     case JOURNAL_SEND:
@@ -183,14 +183,14 @@ static void carry_out(struct driver *d, const struct journal_action *a)
     case JOURNAL_COORDINATOR:
     case JOURNAL_OPENED:
     case JOURNAL_FOLLOWING:
-        role(d, a, true);
+        on_role_change(d, a, true);
         break;
     case JOURNAL_RESIGNED:
     case JOURNAL_SEARCHING:
-        role(d, a, false);
+        on_role_change(d, a, false);
         break;
     case JOURNAL_CREATED:
-        created(d, a);
+        on_cluster_joined(d, a);
         break;
     case JOURNAL_TAKE_SNAPSHOT:
         persist_take_snapshot(d->persist);
@@ -231,13 +231,13 @@ int driver_feed(struct driver *d, struct journal_event *ev, struct journal_actio
         ev->delay_ms = ev->now_ms - d->journal_ms; /* this daemon was busy or did not get the CPU */
     }
     d->unsettled = d->unsettled || ev->more;
-    rc = journal_step(d->replica->j, ev, out);
+    rc = journal_step(d->local->j, ev, out);
     if (rc == RC_NO_MEMORY) {
         base_fail(d->base, "out of memory");
         return rc;
     }
     for (size_t i = 0; i < out->n && !d->base->failed; i++) {
-        carry_out(d, &out->v[i]);
+        run_journal_action(d, &out->v[i]);
     }
     d->journal_ms = out->deadline_ms;
     return rc;
@@ -259,12 +259,12 @@ void driver_drain(struct driver *d)
     for (unsigned i = 0; i < d->persist->answers && !d->base->failed; i++) {
         struct journal_event ev = d->persist->answer[i]; /* a copy, because the array may be reallocated */
 
-        base_clock(d->base); /* disk I/O may have taken long */
+        base_update_time(d->base); /* disk I/O may have taken long */
         driver_feed(d, &ev, NULL);
         persist_answer_fini(&ev);
         d->persist->answer[i].type = JOURNAL_EV_TICK;
         if (ev.type == JOURNAL_EV_START) {
-            witness_forgotten(d->witness);
+            witness_on_journal_reload(d->witness);
         }
         persist_reload(d->persist);
     }
@@ -306,12 +306,12 @@ void driver_resign(struct driver *d)
 {
     struct journal_event resign = {.type = JOURNAL_EV_RESIGN};
 
-    if (journal_is_coordinator(d->replica->j)) {
+    if (journal_is_coordinator(d->local->j)) {
         driver_feed(d, &resign, NULL);
     }
 }
 
-void driver_begin_anew(struct driver *d, const char *why)
+void driver_discard_journal(struct driver *d, const char *why)
 {
     driver_resign(d);
     persist_set_aside(d->persist, why);
@@ -345,8 +345,8 @@ int driver_init(struct driver *d, struct err *err)
     }
     c.open_data = d->open_data.data;
     c.open_len = d->open_data.len;
-    d->replica->j = journal_new(&c);
-    if (d->replica->j == NULL) {
+    d->local->j = journal_new(&c);
+    if (d->local->j == NULL) {
         return err_set(err, RC_NO_MEMORY, "cannot initialize the journal");
     }
     return 0;

@@ -11,7 +11,7 @@
 
 struct driver {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct outbox *outbox;
     struct trail *trail;
     struct persist *persist;
@@ -42,6 +42,6 @@ int driver_propose(struct driver *d, const struct event *e, uint64_t *index);
 void driver_resign(struct driver *d);
 /* Sets the journal aside because this node's state is wrong (A14). The state is then copied from the other
  * nodes (A10). */
-void driver_begin_anew(struct driver *d, const char *why);
+void driver_discard_journal(struct driver *d, const char *why);
 
 #endif

@@ -8,9 +8,9 @@
 
 /* Returns true if the proposal has its session's next sequence number. Only EV_NODE_UP may begin a
  * session, or restart one after the node was considered down. */
-static bool in_order(const struct intake *in, const struct event *e, bool *repeat)
+static bool is_next_in_sequence(const struct intake *in, const struct event *e, bool *repeat)
 {
-    const struct node *n = state_node(in->replica->st, e->origin);
+    const struct node *n = state_node(in->local->st, e->origin);
     struct taken last = in->taken[e->origin];
 
     if (last.session == 0 && n != NULL) {
@@ -26,12 +26,12 @@ static bool in_order(const struct intake *in, const struct event *e, bool *repea
 /* Delays a node's leave announcement, or a command to fence it, until the other nodes have quorum without
  * its vote (A9). The sender repeats the proposal until then. EVF_FORCE skips the wait: a stopping daemon
  * with running VMs uses it when time is nearly up, because its host would otherwise be fenced. */
-static bool may_take(struct intake *in, const struct event *e)
+static bool quorum_allows_proposal(struct intake *in, const struct event *e)
 {
     struct journal_event ev = {.type = JOURNAL_EV_MEMBER_LEAVES, .member = {e->node}};
-    const struct node *n = state_node(in->replica->st, e->node);
+    const struct node *n = state_node(in->local->st, e->node);
     bool ordered = e->kind == EV_CMD_NODE_FENCE && n != NULL && n->state != NODE_OFFLINE &&
-                   fence_is_possible(in->replica->st, n->id);
+                   fence_is_possible(in->local->st, n->id);
     bool stops = e->kind == EV_NODE_STOPPED;
     bool leaves = e->kind == EV_NODE_LEFT || ordered || stops;
 
@@ -42,20 +42,20 @@ static bool may_take(struct intake *in, const struct event *e)
     return !leaves || driver_feed(in->driver, &ev, NULL) != RC_BUSY || (e->flags & EVF_FORCE) != 0;
 }
 
-bool intake_take(struct intake *in, uint32_t from, const void *data, size_t len)
+bool intake_accept(struct intake *in, uint32_t from, const void *data, size_t len)
 {
     struct event e;
     uint64_t index;
     bool repeat = false, taken = false;
     char who;
 
-    if (!replica_leads(in->replica) || from < 1 || from > NODES_MAX ||
-        !replica_has_member(in->replica, from) || event_decode(&e, data, len, NULL) != 0) {
+    if (!local_state_is_coordinator(in->local) || from < 1 || from > NODES_MAX ||
+        !local_state_has_member(in->local, from) || event_decode(&e, data, len, NULL) != 0) {
         return false;
     }
     who = event_who(e.kind);
     if (e.origin == from && e.session != 0 && (who == 'C' || (who == 'F' && e.node == from)) &&
-        in_order(in, &e, &repeat) && may_take(in, &e)) {
+        is_next_in_sequence(in, &e, &repeat) && quorum_allows_proposal(in, &e)) {
         e.time_ms = in->base->p.clock.wall_ms(in->base->p.clock.ctx);
         in->taken[from] = (struct taken){e.session, e.seq}; /* set before the entry is applied */
         taken = driver_propose(in->driver, &e, &index) == 0;
@@ -69,7 +69,7 @@ bool intake_take(struct intake *in, uint32_t from, const void *data, size_t len)
 
 void intake_applied(struct intake *in, const struct event *e, const struct applied *a)
 {
-    const struct node *n = state_node(in->replica->st, e->origin);
+    const struct node *n = state_node(in->local->st, e->origin);
 
     if (a->rc != 0 && e->seq != 0 && (n == NULL || n->session != e->session || n->seq < e->seq)) {
         /* The rejection did not use up the sequence number, so the proposal may be sent again. */
@@ -80,7 +80,7 @@ void intake_applied(struct intake *in, const struct event *e, const struct appli
     }
 }
 
-void intake_begin(struct intake *in)
+void intake_begin_term(struct intake *in)
 {
     memset(in->taken, 0, sizeof in->taken);
     in->ordered = 0;

@@ -9,7 +9,7 @@
 
 struct intake {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct driver *driver;
     /* Each node's last proposal that was appended in this term, to detect repeats. */
     struct taken {
@@ -20,9 +20,9 @@ struct intake {
 };
 
 /* Appends a node's encoded proposal. Returns true if it was appended now or earlier. */
-bool intake_take(struct intake *in, uint32_t from, const void *data, size_t len);
+bool intake_accept(struct intake *in, uint32_t from, const void *data, size_t len);
 void intake_applied(struct intake *in, const struct event *e, const struct applied *a);
 /* Resets the record of appended proposals at the start of a term. */
-void intake_begin(struct intake *in);
+void intake_begin_term(struct intake *in);
 
 #endif

@@ -6,23 +6,23 @@
 #define HUNG_MS      1500 /* checks normally run every second (presence_next_ms) */
 #define LISTEN_MS    1500 /* enough for an election, and less than half the minimum timeout */
 #define FORMED_MS    1200 /* the part of LISTEN_MS available for forming a ring */
-#define SPARED_MS    2000 /* without an open term, say_ailments() sends every second */
+#define SPARED_MS    2000 /* without an open term, send_health_report() sends every second */
 #define STEADY_MS    200  /* the first messages after a gap are old, and a ring change may follow */
 #define LATE_PERCENT 20   /* corosync may deliver messages from before a partition */
 
 static uint64_t percent_ms(const struct lease *l, unsigned percent)
 {
-    return (uint64_t)replica_known(l->replica)->opt.no_quorum_timeout_ms * percent / 100;
+    return (uint64_t)local_state_last_known(l->local)->opt.no_quorum_timeout_ms * percent / 100;
 }
 
 /* ---- the last contact with a majority ---- */
 
-bool lease_hangs(const struct lease *l)
+bool lease_daemon_was_hung(const struct lease *l)
 {
     return l->base->now > l->looked_ms + HUNG_MS;
 }
 
-uint64_t lease_listens_ms(const struct lease *l)
+uint64_t lease_catch_up_end_ms(const struct lease *l)
 {
     return l->woke_ms != 0 ? l->woke_ms + LISTEN_MS : 0;
 }
@@ -35,15 +35,15 @@ uint64_t lease_listens_ms(const struct lease *l)
  * While that holds, no other node can take over this node's VMs, even if a full disk, slow disks or
  * stopped daemons prevent an open term.
  */
-static uint64_t gathered_ms(const struct lease *l)
+static uint64_t majority_ring_ms(const struct lease *l)
 {
-    unsigned all, here = replica_votes(l->replica, l->presence->ring, &all);
+    unsigned all, here = local_state_count_votes(l->local, l->presence->ring, &all);
     uint64_t own;
 
-    if (!l->presence->quorate || lease_hangs(l) || l->base->now < lease_listens_ms(l)) {
+    if (!l->presence->quorate || lease_daemon_was_hung(l) || l->base->now < lease_catch_up_end_ms(l)) {
         return 0; /* after a hang, the messages being read are old */
     }
-    if (2 * here <= all || journal_others_went_on(l->replica->j)) {
+    if (2 * here <= all || journal_others_went_on(l->local->j)) {
         return 0;
     }
     own = l->presence->peer[l->base->cfg.self].heard_ms;
@@ -53,30 +53,30 @@ static uint64_t gathered_ms(const struct lease *l)
     return own > l->presence->formed_ms ? own : l->presence->formed_ms;
 }
 
-bool lease_is_spared(const struct lease *l)
+bool lease_is_held_by_ring(const struct lease *l)
 {
-    return !journal_is_open(l->replica->j) && l->base->now <= gathered_ms(l) + SPARED_MS;
+    return !journal_is_open(l->local->j) && l->base->now <= majority_ring_ms(l) + SPARED_MS;
 }
 
 /* Combines both kinds of contact (S2). It uses the current timeout, which may just have changed. */
-static uint64_t last_ms(const struct lease *l, uint64_t open, uint64_t gathered)
+static uint64_t combined_contact_ms(const struct lease *l, uint64_t open, uint64_t gathered)
 {
     uint64_t late = percent_ms(l, LATE_PERCENT);
 
     return gathered > open + late ? gathered - late : open;
 }
 
-static uint64_t open_ms(const struct lease *l)
+static uint64_t last_open_term_ms(const struct lease *l)
 {
-    uint64_t open = !journal_is_open(l->replica->j) ? 0 : journal_heard_ms(l->replica->j);
+    uint64_t open = !journal_is_open(l->local->j) ? 0 : journal_heard_ms(l->local->j);
 
     return open > l->open_ms ? open : l->open_ms;
 }
 
 /* Uses the ring evidence from the last check, but queries the open term again. */
-uint64_t lease_heard_ms(const struct lease *l)
+uint64_t lease_last_contact_ms(const struct lease *l)
 {
-    uint64_t heard = last_ms(l, open_ms(l), l->gathered_ms), held = l->pulse->held_ms;
+    uint64_t heard = combined_contact_ms(l, last_open_term_ms(l), l->gathered_ms), held = l->pulse->held_ms;
 
     held = (held > l->pulse->since_ms ? held : l->pulse->since_ms) + PULSE_LATE_MS;
     return l->pulse->bound && held < heard ? held : heard; /* a watchdog needs answered heartbeats (W1) */
@@ -86,7 +86,7 @@ uint64_t lease_heard_ms(const struct lease *l)
 
 /* Returns how much a slow corosync extends the lease. Its timeouts grow with the number of nodes
  * (corosync.conf(5), token_coefficient). */
-static uint64_t late_ms(const struct lease *l)
+static uint64_t slow_ring_extension_ms(const struct lease *l)
 {
     uint64_t ring = l->base->p.msg.ring_ms(l->base->p.msg.ctx) + RING_MS,
              begin = percent_ms(l, BEGIN_PERCENT);
@@ -98,31 +98,33 @@ uint32_t lease_slow_ring_ms(const struct lease *l)
 {
     uint32_t ring = l->base->p.msg.ring_ms(l->base->p.msg.ctx);
 
-    return late_ms(l) > 0 && ring > RING_MS ? ring : 0; /* otherwise the cause is a short option value */
+    return slow_ring_extension_ms(l) > 0 && ring > RING_MS
+               ? ring
+               : 0; /* otherwise the cause is a short option value */
 }
 
 uint64_t lease_after_ms(const struct lease *l, unsigned percent)
 {
-    return lease_heard_ms(l) + late_ms(l) + percent_ms(l, percent);
+    return lease_last_contact_ms(l) + slow_ring_extension_ms(l) + percent_ms(l, percent);
 }
 
-uint32_t lease_past_ms(const struct lease *l)
+uint32_t lease_overdue_ms(const struct lease *l)
 {
     uint64_t end = lease_after_ms(l, 100), past = l->base->now > end ? l->base->now - end : 0;
 
     return past < AGENT_LOOK_MS ? (uint32_t)past : AGENT_LOOK_MS;
 }
 
-uint32_t lease_whole_ms(const struct lease *l)
+uint32_t lease_duration_ms(const struct lease *l)
 {
-    return (uint32_t)(PULSE_LATE_MS + late_ms(l) + percent_ms(l, 100));
+    return (uint32_t)(PULSE_LATE_MS + slow_ring_extension_ms(l) + percent_ms(l, 100));
 }
 
 /*
  * Self-fencing also waits for corosync to finish removing a dead host. Ring evidence is backdated
- * (last_ms()), so the guests' shutdown could otherwise begin during that removal.
+ * (combined_contact_ms()), so the guests' shutdown could otherwise begin during that removal.
  */
-uint64_t lease_begin_ms(const struct lease *l)
+uint64_t lease_stop_due_ms(const struct lease *l)
 {
     uint64_t begin = lease_after_ms(l, BEGIN_PERCENT);
     uint64_t ring = l->gathered_ms + l->base->p.msg.ring_ms(l->base->p.msg.ctx) + RING_MS;
@@ -132,7 +134,7 @@ uint64_t lease_begin_ms(const struct lease *l)
 
 /* Returns the end of the waiting period after a hang. It covers corosync's time to remove a dead host,
  * unless corosync reports that quorum is lost. */
-static uint64_t listen_end_ms(const struct lease *l)
+static uint64_t hang_grace_end_ms(const struct lease *l)
 {
     uint64_t ring =
         l->presence->quorate && l->listen_ms != 0 ? l->base->p.msg.ring_ms(l->base->p.msg.ctx) : 0;
@@ -142,14 +144,14 @@ static uint64_t listen_end_ms(const struct lease *l)
 
 uint64_t lease_end_ms(const struct lease *l)
 {
-    uint64_t begin = lease_begin_ms(l), listen = listen_end_ms(l);
+    uint64_t begin = lease_stop_due_ms(l), listen = hang_grace_end_ms(l);
 
     return begin > listen ? begin : listen;
 }
 
 /* Depends only on the last contact, because the journal's timeout for a silent coordinator is a local
  * setting. */
-bool lease_is_over(const struct lease *l)
+bool lease_is_expired(const struct lease *l)
 {
     return l->base->now >= lease_end_ms(l);
 }
@@ -157,14 +159,14 @@ bool lease_is_over(const struct lease *l)
 /* ---- checking ---- */
 
 /* Records the latest contact. Returns true if the start of the lease has advanced. */
-static bool hear(struct lease *l)
+static bool update_last_contact(struct lease *l)
 {
-    uint64_t before = last_ms(l, l->open_ms, l->gathered_ms);
-    uint64_t gathered = replica_is_led(l->replica) ? 0 : gathered_ms(l);
+    uint64_t before = combined_contact_ms(l, l->open_ms, l->gathered_ms);
+    uint64_t gathered = local_state_has_coordinator(l->local) ? 0 : majority_ring_ms(l);
 
-    l->open_ms = open_ms(l);
+    l->open_ms = last_open_term_ms(l);
     l->gathered_ms = gathered > l->gathered_ms ? gathered : l->gathered_ms;
-    return lease_heard_ms(l) > before;
+    return lease_last_contact_ms(l) > before;
 }
 
 /*
@@ -172,10 +174,10 @@ static bool hear(struct lease *l)
  * with messages queued or an election pending. The period is repeated only once if the daemon hangs again,
  * because a disk may hang indefinitely often.
  */
-static void listen(struct lease *l, bool news)
+static void update_hang_grace(struct lease *l, bool news)
 {
-    bool woke = lease_hangs(l);
-    bool deaf = l->looked_ms < listen_end_ms(l) && l->base->now >= l->looked_ms + LISTEN_MS / 2;
+    bool woke = lease_daemon_was_hung(l);
+    bool deaf = l->looked_ms < hang_grace_end_ms(l) && l->base->now >= l->looked_ms + LISTEN_MS / 2;
 
     l->listened = news ? 0 : l->listened;
     if ((l->listened == 0 && woke) || (l->listened == 1 && deaf)) {
@@ -188,5 +190,5 @@ static void listen(struct lease *l, bool news)
 
 void lease_consider(struct lease *l)
 {
-    listen(l, hear(l));
+    update_hang_grace(l, update_last_contact(l));
 }

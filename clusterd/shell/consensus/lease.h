@@ -17,7 +17,7 @@
 
 struct lease {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct presence *presence;
     struct pulse *pulse;
     uint64_t woke_ms;              /* when this daemon last resumed after hanging */
@@ -30,27 +30,27 @@ struct lease {
 /* Updates the lease from the latest contact with other nodes. */
 void lease_consider(struct lease *l);
 /* Returns the start of the lease: the last contact with a majority. */
-uint64_t lease_heard_ms(const struct lease *l);
+uint64_t lease_last_contact_ms(const struct lease *l);
 /* Returns the time when this percentage of no_quorum_timeout_ms has passed since the start of the lease. */
 uint64_t lease_after_ms(const struct lease *l, unsigned percent);
 /* Returns how long ago the whole timeout expired, at most AGENT_LOOK_MS. A slow host's next attempt to
  * stop a VM gets this much time, or every attempt would time out like the previous one. */
-uint32_t lease_past_ms(const struct lease *l);
+uint32_t lease_overdue_ms(const struct lease *l);
 /* Returns the time from the last answered heartbeat until all VMs are stopped. */
-uint32_t lease_whole_ms(const struct lease *l);
-/* lease_begin_ms() returns when self-fencing is due. lease_end_ms() returns when it actually starts, which
+uint32_t lease_duration_ms(const struct lease *l);
+/* lease_stop_due_ms() returns when self-fencing is due. lease_end_ms() returns when it actually starts, which
  * is later if this daemon hung and must first read its queued messages. */
-uint64_t lease_begin_ms(const struct lease *l);
+uint64_t lease_stop_due_ms(const struct lease *l);
 uint64_t lease_end_ms(const struct lease *l);
 /* Returns true if the lease has expired: self-fencing is in progress (S2), and no VM may start. */
-bool lease_is_over(const struct lease *l);
+bool lease_is_expired(const struct lease *l);
 /* Returns true if no term is open but this node's ring has a majority of the voters. No other node can
  * then take over its VMs, so they keep running. */
-bool lease_is_spared(const struct lease *l);
+bool lease_is_held_by_ring(const struct lease *l);
 /* Returns true if this daemon has hung since the last check, usually on disk I/O. */
-bool lease_hangs(const struct lease *l);
+bool lease_daemon_was_hung(const struct lease *l);
 /* Returns until when this daemon reads queued messages after its last hang, or 0 if it never hung. */
-uint64_t lease_listens_ms(const struct lease *l);
+uint64_t lease_catch_up_end_ms(const struct lease *l);
 /* Returns corosync's time to remove a dead host, if that delays self-fencing beyond no_quorum_timeout_ms;
  * otherwise 0. */
 uint32_t lease_slow_ring_ms(const struct lease *l);

@@ -23,7 +23,7 @@ void persist_fini(struct persist *ps)
     free(ps->answer);
 }
 
-static void add_answer(struct persist *ps, const struct journal_event *ev)
+static void queue_result(struct persist *ps, const struct journal_event *ev)
 {
     if (ps->answers == ps->answers_cap) {
         unsigned cap = ps->answers_cap ? 2 * ps->answers_cap : 8;
@@ -42,7 +42,8 @@ static void add_answer(struct persist *ps, const struct journal_event *ev)
 /* ---- writing ---- */
 
 /* Decodes a snapshot. On failure, fails the shell and returns NULL. */
-static struct state *snapshot_state(struct persist *ps, const struct journal_snapshot *s, const uint8_t *blob)
+static struct state *decode_snapshot(struct persist *ps, const struct journal_snapshot *s,
+                                     const uint8_t *blob)
 {
     struct err err = ERR_INIT;
     struct state *st = s->index == 0 ? state_new() : state_decode(blob, s->size, &err);
@@ -66,14 +67,14 @@ void persist_write(struct persist *ps, const struct journal_persist *p)
     bool fsync_failed = false;
     int rc = RC_IO;
 
-    if (p->install != NULL && (fresh = snapshot_state(ps, p->install, p->blob)) == NULL) {
+    if (p->install != NULL && (fresh = decode_snapshot(ps, p->install, p->blob)) == NULL) {
         return; /* an unreadable snapshot is not stored */
     }
     if (ps->is_void) {
         fsync_failed = true;
         err_set(&err, RC_IO, "an earlier fsync failed");
     } else {
-        rc = ps->base->p.store.persist(ps->base->p.store.ctx, ps->replica->j, p, &fsync_failed, &err);
+        rc = ps->base->p.store.persist(ps->base->p.store.ctx, ps->local->j, p, &fsync_failed, &err);
     }
     ps->error[0] = '\0';
     if (rc != 0) {
@@ -86,11 +87,11 @@ void persist_write(struct persist *ps, const struct journal_persist *p)
                           : fsync_failed ? JOURNAL_FSYNC_FAILED
                                          : JOURNAL_PERSIST_FAILED;
     if (rc == 0 && fresh != NULL) {
-        (void)replica_renew(ps->replica, fresh, p->install->index);
+        (void)local_state_replace(ps->local, fresh, p->install->index);
     } else {
         state_free(fresh);
     }
-    add_answer(ps, &ev);
+    queue_result(ps, &ev);
 }
 
 void persist_take_snapshot(struct persist *ps)
@@ -102,10 +103,10 @@ void persist_take_snapshot(struct persist *ps)
     bool fsync_failed = false;
     int rc;
 
-    if (ps->replica->rebuild || !journal_snapshot_describe(ps->replica->j, ps->replica->applied, &s)) {
+    if (ps->local->rebuild || !journal_snapshot_describe(ps->local->j, ps->local->applied, &s)) {
         return;
     }
-    state_encode(ps->replica->st, &blob);
+    state_encode(ps->local->st, &blob);
     if (blob.failed || blob.len > JOURNAL_SNAPSHOT_MAX) {
         base_log(ps->base, LOG_L_ERROR, "cannot take a journal snapshot: %s",
                  blob.failed ? "out of memory" : "the cluster state is too large");
@@ -114,7 +115,7 @@ void persist_take_snapshot(struct persist *ps)
     s.size = blob.len;
     s.digest = hash_bytes((struct hash){0, 0}, blob.data, blob.len);
     rc = ps->base->p.store.snapshot(ps->base->p.store.ctx, &s, blob.data, &fsync_failed, &err);
-    base_clock(ps->base); /* the write took time, so the last contact may be stale (C2) */
+    base_update_time(ps->base); /* the write took time, so the last contact may be stale (C2) */
     if (rc != 0) {
         base_log(ps->base, LOG_L_ERROR, "cannot write the journal snapshot: %s", err.msg);
         ps->is_void = ps->is_void || fsync_failed;
@@ -123,7 +124,7 @@ void persist_take_snapshot(struct persist *ps)
     ev.taken.index = s.index;
     ev.taken.size = s.size;
     ev.taken.digest = s.digest;
-    add_answer(ps, &ev);
+    queue_result(ps, &ev);
 out:
     buf_fini(&blob);
 }
@@ -156,48 +157,48 @@ void persist_read_snapshot(struct persist *ps, uint64_t index, uint64_t offset, 
     } else {
         free(piece);
     }
-    add_answer(ps, &ev);
+    queue_result(ps, &ev);
 }
 
 /* ---- reading ---- */
 
 void persist_reload_in(struct persist *ps, uint64_t ms)
 {
-    base_clock(ps->base); /* count from the end of the last attempt */
-    ps->reload_ms = ps->base->now + (lease_hangs(ps->lease) && ms < HEAR_MS ? HEAR_MS : ms);
+    base_update_time(ps->base); /* count from the end of the last attempt */
+    ps->reload_ms = ps->base->now + (lease_daemon_was_hung(ps->lease) && ms < HEAR_MS ? HEAR_MS : ms);
 }
 
 /* Loads the store's contents into the journal. The state is replaced too if the store is empty or has a
  * newer snapshot. */
-static int adopt(struct persist *ps, const struct journal_load *load)
+static int load_into_journal(struct persist *ps, const struct journal_load *load)
 {
     struct journal_event ev = {.type = JOURNAL_EV_START};
     struct state *fresh = NULL;
-    uint64_t applied = ps->replica->rebuild ? 0 : ps->replica->applied; /* within the stored journal */
-    int rc = journal_load(ps->replica->j, load);
+    uint64_t applied = ps->local->rebuild ? 0 : ps->local->applied; /* within the stored journal */
+    int rc = journal_load(ps->local->j, load);
 
     if (rc != 0) {
         return rc;
     }
     if (load->incarnation == 0) {
-        ps->replica->rebuild = true; /* the state will be copied from the other nodes (A10) */
+        ps->local->rebuild = true; /* the state will be copied from the other nodes (A10) */
     } else if (load->snapshot.index > applied) {
-        fresh = snapshot_state(ps, &load->snapshot, load->blob);
+        fresh = decode_snapshot(ps, &load->snapshot, load->blob);
         if (fresh == NULL) {
             return ps->base->outdated ? RC_REFUSED : RC_CORRUPT;
         }
-        (void)replica_renew(ps->replica, fresh, load->snapshot.index);
+        (void)local_state_replace(ps->local, fresh, load->snapshot.index);
     }
     ps->is_void = false;
-    add_answer(ps, &ev);
+    queue_result(ps, &ev);
     return 0;
 }
 
 int persist_start(struct persist *ps, const struct journal_load *load, struct err *err)
 {
-    int rc = adopt(ps, load);
+    int rc = load_into_journal(ps, load);
 
-    ps->replica->replayed = load->commit;
+    ps->local->replayed = load->commit;
     if (rc == RC_REFUSED) {
         (void)refuse_newer(err, "the stored log of cluster changes (journal) was written by a newer version "
                                 "of clusterd; this version has not modified it");
@@ -225,18 +226,18 @@ static void wait_for_disk(struct persist *ps, const char *what, const struct err
 }
 
 /* Remembers the last forced term, which would be lost when the journal is set aside (A16). */
-static void note_line(struct persist *ps)
+static void remember_forced_term(struct persist *ps)
 {
-    uint64_t line = journal_members(ps->replica->j)->forced;
+    uint64_t forced = journal_members(ps->local->j)->forced;
 
-    ps->line = line > ps->line ? line : ps->line;
+    ps->forced_term = forced > ps->forced_term ? forced : ps->forced_term;
 }
 
 bool persist_set_aside(struct persist *ps, const char *why)
 {
     struct err err = ERR_INIT;
 
-    note_line(ps);
+    remember_forced_term(ps);
     base_log(ps->base, LOG_L_ERROR, "alarm: moving the journal aside and starting with an empty one: %s",
              why);
     if (ps->base->p.store.set_aside(ps->base->p.store.ctx, why, &err) != 0) {
@@ -247,7 +248,7 @@ bool persist_set_aside(struct persist *ps, const char *why)
         return false;
     }
     ps->aside_why[0] = '\0';
-    ps->replica->rebuild = true;
+    ps->local->rebuild = true;
     ps->reload_ms = ps->base->now;
     return true;
 }
@@ -263,14 +264,14 @@ void persist_reload(struct persist *ps)
         return;
     }
     ps->reload_ms = NEVER;
-    note_line(ps); /* loading may set a damaged store aside */
+    remember_forced_term(ps); /* loading may set a damaged store aside */
     memset(&load, 0, sizeof load);
     rc = ps->base->p.store.load(ps->base->p.store.ctx, &load, &err);
     if (rc == RC_IO) {
         wait_for_disk(ps, "read", &err);
     } else if (rc != 0) {
         base_fail(ps->base, "the journal cannot be read: %s", err.msg);
-    } else if ((rc = adopt(ps, &load)) != 0) {
+    } else if ((rc = load_into_journal(ps, &load)) != 0) {
         base_fail(ps->base, "the journal cannot be used: %s", rc_key(rc));
     } else if (ps->reload_pause_ms != 0) {
         ps->reload_pause_ms = 0;

@@ -9,7 +9,7 @@
 
 struct persist {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct lease *lease;
     struct journal_event *answer; /* owned; I/O results, which driver.c passes to the journal */
     unsigned answers, answers_cap;
@@ -17,7 +17,7 @@ struct persist {
     uint32_t reload_pause_ms; /* current retry delay after failed reloads; 0 if none failed */
     bool is_void;             /* a snapshot's fsync failed, so the next write reports that failure */
     char error[1100];         /* the last disk error, for the status; empty after a success */
-    uint64_t line;            /* the last forced term in any journal that this daemon discarded (A16) */
+    uint64_t forced_term;     /* the last forced term in any journal that this daemon discarded (A16) */
     char aside_why[JOURNAL_TEXT_MAX]; /* if not empty, why the store must be set aside before reloading */
 };
 

@@ -21,10 +21,10 @@
 #define UP_PAUSE_MS  1000u
 #define UP_DOUBLINGS 4
 
-void proposals_init(struct proposals *q, struct base *base, struct replica *replica, struct outbox *outbox,
+void proposals_init(struct proposals *q, struct base *base, struct local_state *local, struct outbox *outbox,
                     struct intake *intake)
 {
-    *q = (struct proposals){base, replica, outbox, intake, .queue_end = &q->queue};
+    *q = (struct proposals){base, local, outbox, intake, .queue_end = &q->queue};
 }
 
 int propose(struct proposals *q, struct event *e, uint64_t request)
@@ -98,7 +98,7 @@ void proposals_fini(struct proposals *q)
 
 /* ---- answering clients ---- */
 
-static void answer(struct proposals *q, struct proposal *p, int rc, const struct err *err, uint64_t op)
+static void answer_client(struct proposals *q, struct proposal *p, int rc, const struct err *err, uint64_t op)
 {
     if (p->asked_ms != NEVER) {
         p->asked_ms = NEVER;
@@ -108,9 +108,9 @@ static void answer(struct proposals *q, struct proposal *p, int rc, const struct
 
 /* Dequeues the proposals that the state already contains, and answers their clients. `e` is the applied
  * event, or NULL after a snapshot. */
-static void settle(struct proposals *q, const struct event *e, const struct applied *a)
+static void dequeue_committed(struct proposals *q, const struct event *e, const struct applied *a)
 {
-    const struct node *n = state_node(q->replica->st, q->base->cfg.self);
+    const struct node *n = state_node(q->local->st, q->base->cfg.self);
     struct err unseen = ERR_INIT;
 
     if (n == NULL || n->session != q->base->cfg.session) {
@@ -120,19 +120,19 @@ static void settle(struct proposals *q, const struct event *e, const struct appl
     while (q->queue != NULL && q->queue->seq <= n->seq) {
         if (e != NULL && e->origin == q->base->cfg.self && e->session == q->base->cfg.session &&
             e->seq == q->queue->seq) {
-            answer(q, q->queue, a->rc, a->rc ? &a->err : NULL, a->op);
+            answer_client(q, q->queue, a->rc, a->rc ? &a->err : NULL, a->op);
         } else { /* a snapshot skipped the entry, so its result is unknown */
             err_set(&unseen, RC_TIMED_OUT,
                     "this node did not receive the result of the command; the command may have taken effect");
             err_hint(&unseen, "to check whether it took effect, run: clusterctl events");
-            answer(q, q->queue, RC_TIMED_OUT, &unseen, 0);
+            answer_client(q, q->queue, RC_TIMED_OUT, &unseen, 0);
         }
         queue_pop(q);
         q->sent_ms = q->base->now;
     }
 }
 
-static bool is_refused(const struct proposals *q, const struct event *e, const struct applied *a)
+static bool is_own_join_rejected(const struct proposals *q, const struct event *e, const struct applied *a)
 {
     return e->kind == EV_NODE_UP && e->origin == q->base->cfg.self && e->session == q->base->cfg.session &&
            a->rc != 0 && !a->duplicate;
@@ -140,20 +140,20 @@ static bool is_refused(const struct proposals *q, const struct event *e, const s
 
 void proposals_applied(struct proposals *q, const struct event *e, const struct applied *a)
 {
-    if (is_refused(q, e, a)) {
+    if (is_own_join_rejected(q, e, a)) {
         q->up_ms = q->base->now + (UP_PAUSE_MS << q->up_refused);
         q->up_refused += q->up_refused < UP_DOUBLINGS;
     }
-    settle(q, e, a);
+    dequeue_committed(q, e, a);
 }
 
 void proposals_caught_up(struct proposals *q)
 {
-    settle(q, NULL, NULL);
+    dequeue_committed(q, NULL, NULL);
 }
 
 /* Replaces a queued proposal's event, keeping its sequence number. */
-static void replace(struct proposal *p, struct event *e)
+static void replace_proposal(struct proposal *p, struct event *e)
 {
     struct buf b = BUF_INIT;
 
@@ -170,11 +170,11 @@ static void replace(struct proposal *p, struct event *e)
 
 /* Replaces a timed-out command with EV_WITHDRAWN, so that it cannot take effect hours later when quorum
  * returns. */
-static void withdraw(struct proposals *q, struct proposal *p)
+static void withdraw_command(struct proposals *q, struct proposal *p)
 {
     struct event old, e;
 
-    if (q->replica->st->level < event_level(EV_WITHDRAWN) || event_decode(&old, p->data, p->len, NULL) != 0) {
+    if (q->local->st->level < event_level(EV_WITHDRAWN) || event_decode(&old, p->data, p->len, NULL) != 0) {
         return;
     }
     event_init(&e, EV_WITHDRAWN);
@@ -182,7 +182,7 @@ static void withdraw(struct proposals *q, struct proposal *p)
     e.session = q->base->cfg.session;
     memcpy(e.subject, old.subject, sizeof e.subject);
     if (event_set_text(&e, event_key(old.kind)) == 0) {
-        replace(p, &e);
+        replace_proposal(p, &e);
         p->kind = EV_WITHDRAWN;
     }
     event_fini(&e);
@@ -196,7 +196,7 @@ static uint64_t expires_ms(const struct proposals *q, const struct proposal *p)
     return p->asked_ms == NEVER ? NEVER : p->asked_ms + (ms < COMMAND_MAX_MS ? ms : COMMAND_MAX_MS);
 }
 
-static void expire(struct proposals *q)
+static void expire_commands(struct proposals *q)
 {
     struct err err = ERR_INIT;
 
@@ -208,8 +208,8 @@ static void expire(struct proposals *q)
                 (int)((expires_ms(q, p) - p->asked_ms) / 1000));
             err_hint(&err, "check whether it took effect (clusterctl events) and whether the cluster has "
                            "quorum (clusterctl quorum)");
-            answer(q, p, RC_TIMED_OUT, &err, 0);
-            withdraw(q, p);
+            answer_client(q, p, RC_TIMED_OUT, &err, 0);
+            withdraw_command(q, p);
         }
     }
 }
@@ -241,9 +241,9 @@ static bool put_node_facts(struct proposals *q, struct event *e, uint64_t after)
 }
 
 /* Proposes EV_NODE_UP until the state shows this daemon's session as joining or online. */
-static void announce(struct proposals *q)
+static void announce_session(struct proposals *q)
 {
-    const struct node *n = state_node(q->replica->st, q->base->cfg.self);
+    const struct node *n = state_node(q->local->st, q->base->cfg.self);
     struct proposal *waits = q->queue;
     struct event e;
     bool known = n != NULL && n->session == q->base->cfg.session;
@@ -252,7 +252,7 @@ static void announce(struct proposals *q)
     while (waits != NULL && waits->kind != EV_NODE_UP) {
         waits = waits->next;
     }
-    if (!replica_is_current(q->replica) || q->base->leaving) {
+    if (!local_state_is_current(q->local) || q->base->leaving) {
         return;
     }
     if (known && (n->state == NODE_JOINING || n->state == NODE_ONLINE)) {
@@ -275,7 +275,7 @@ static void announce(struct proposals *q)
         if (waits != NULL) {
             e.origin = q->base->cfg.self;
             e.session = q->base->cfg.session;
-            replace(waits, &e);
+            replace_proposal(waits, &e);
         } else {
             (void)propose(q, &e, 0);
         }
@@ -289,19 +289,19 @@ static void announce(struct proposals *q)
 /* Reports this node's corosync address and soft reboot count when they differ from the state (A9). */
 static void announce_address(struct proposals *q)
 {
-    const struct node *n = replica_self(q->replica);
-    /* Not in announce(): the feature level may rise only after that. */
-    uint64_t hugepages_mib = q->replica->st->level >= 8 ? q->base->cfg.hugepages_mib : 0;
+    const struct node *n = local_state_self(q->local);
+    /* Not in announce_session(): the feature level may rise only after that. */
+    uint64_t hugepages_mib = q->local->st->level >= 8 ? q->base->cfg.hugepages_mib : 0;
     struct event e;
 
     if (n == NULL || q->base->cfg.address[0] == '\0') {
         return;
     }
     if (strcmp(n->address, q->base->cfg.address) == 0 && n->hugepages_mib == hugepages_mib &&
-        (n->userspace == q->base->cfg.userspace || q->replica->st->level < 3)) {
+        (n->userspace == q->base->cfg.userspace || q->local->st->level < 3)) {
         return;
     }
-    if (q->replica->st->level < event_level(EV_NODE_ADDRESS) || !replica_is_current(q->replica) ||
+    if (q->local->st->level < event_level(EV_NODE_ADDRESS) || !local_state_is_current(q->local) ||
         q->base->leaving || proposal_waits(q, EV_NODE_ADDRESS)) {
         return;
     }
@@ -328,7 +328,7 @@ static void send_proposal(struct proposals *q, const struct proposal *p)
 
     buf_u8(&b, SHELL_PROPOSE);
     buf_u8(&b, SHELL_MESSAGE_FORMAT);
-    buf_u32(&b, q->replica->coordinator);
+    buf_u32(&b, q->local->coordinator);
     buf_blob(&b, p->data, p->len);
     if (!b.failed) {
         outbox_repeat(q->outbox, b.data, b.len);
@@ -338,17 +338,17 @@ static void send_proposal(struct proposals *q, const struct proposal *p)
 
 bool proposals_flush(struct proposals *q)
 {
-    bool known = replica_self(q->replica) != NULL;
-    bool own = replica_leads(q->replica), done = false;
+    bool known = local_state_self(q->local) != NULL;
+    bool own = local_state_is_coordinator(q->local), done = false;
 
-    expire(q);
-    announce(q);
+    expire_commands(q);
+    announce_session(q);
     announce_address(q);
-    if (q->queue == NULL || q->replica->coordinator == 0 || !journal_is_open(q->replica->j)) {
+    if (q->queue == NULL || q->local->coordinator == 0 || !journal_is_open(q->local->j)) {
         return false;
     }
-    if (q->sent_term != q->replica->term || q->base->now >= resend_ms(q)) {
-        q->sent_term = q->replica->term;
+    if (q->sent_term != q->local->term || q->base->now >= resend_ms(q)) {
+        q->sent_term = q->local->term;
         q->sent_seq = 0;
     }
     for (struct proposal *p = q->queue; p != NULL && (p->seq < q->queue->seq + WINDOW || !known);
@@ -364,7 +364,7 @@ bool proposals_flush(struct proposals *q)
             continue;
         }
         if (own) {
-            if (!intake_take(q->intake, q->base->cfg.self, p->data, p->len)) {
+            if (!intake_accept(q->intake, q->base->cfg.self, p->data, p->len)) {
                 continue; /* retried later; a later EV_NODE_UP may still be accepted */
             }
             q->sent_seq = p->seq; /* p is still valid, because the disk result is queued (persist.h) */
@@ -386,7 +386,7 @@ uint64_t proposals_next_ms(const struct proposals *q)
 {
     uint64_t next = q->outbox->retry_ms;
 
-    if (q->queue != NULL && q->replica->coordinator != 0 && journal_is_open(q->replica->j) &&
+    if (q->queue != NULL && q->local->coordinator != 0 && journal_is_open(q->local->j) &&
         resend_ms(q) < next) {
         next = resend_ms(q);
     }

@@ -21,7 +21,7 @@ struct proposal {
 
 struct proposals {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct outbox *outbox;
     struct intake *intake;
     struct proposal *queue, **queue_end;
@@ -35,7 +35,7 @@ struct proposals {
     bool announced;               /* the applied state has contained this session */
 };
 
-void proposals_init(struct proposals *q, struct base *base, struct replica *replica, struct outbox *outbox,
+void proposals_init(struct proposals *q, struct base *base, struct local_state *local, struct outbox *outbox,
                     struct intake *intake);
 void proposals_fini(struct proposals *q);
 /* Assigns e (borrowed) a sequence number and queues a copy. `request` identifies a client's command, or is

@@ -6,7 +6,7 @@
 
 /* Returns true if the entry may declare a node lost. While such an entry is stored but not applied, no
  * heartbeat is answered. */
-static bool may_lose(const struct journal_entry *entry)
+static bool may_declare_node_lost(const struct journal_entry *entry)
 {
     struct event e;
     bool may;
@@ -20,36 +20,36 @@ static bool may_lose(const struct journal_entry *entry)
     return may;
 }
 
-static bool is_losing(const struct pulse *p)
+static bool has_unapplied_loss(const struct pulse *p)
 {
     const struct journal_entry *entry;
 
-    for (uint64_t i = p->replica->applied + 1; (entry = journal_entry_at(p->replica->j, i)) != NULL; i++) {
-        if (may_lose(entry)) {
+    for (uint64_t i = p->local->applied + 1; (entry = journal_entry_at(p->local->j, i)) != NULL; i++) {
+        if (may_declare_node_lost(entry)) {
             return true;
         }
     }
     return false;
 }
 
-static bool counts(const struct pulse *p, uint32_t id)
+static bool node_may_be_answered(const struct pulse *p, uint32_t id)
 {
-    const struct node *n = state_node(p->replica->st, id);
+    const struct node *n = state_node(p->local->st, id);
 
     return n != NULL && n->state != NODE_UNCLEAN && n->state != NODE_OFFLINE;
 }
 
 /* Selects the heartbeats to answer. A coordinator answers only those received before a majority last
  * acknowledged it, because no other coordinator can have existed then. */
-static void answer(struct pulse *p, uint32_t first, uint32_t last)
+static void select_answers(struct pulse *p, uint32_t first, uint32_t last)
 {
-    uint64_t until = replica_leads(p->replica) ? journal_heard_ms(p->replica->j) : p->base->now;
+    uint64_t until = local_state_is_coordinator(p->local) ? journal_heard_ms(p->local->j) : p->base->now;
 
-    if (p->replica->rebuild || !journal_is_voter(p->replica->j) || is_losing(p)) {
+    if (p->local->rebuild || !journal_is_voter(p->local->j) || has_unapplied_loss(p)) {
         return;
     }
     for (uint32_t id = first; id <= last; id++) {
-        if (p->heard[id].sent_ms != 0 && p->heard[id].heard_ms <= until && counts(p, id)) {
+        if (p->heard[id].sent_ms != 0 && p->heard[id].heard_ms <= until && node_may_be_answered(p, id)) {
             p->answered[id] = p->heard[id];
         }
     }
@@ -61,7 +61,7 @@ static void answer(struct pulse *p, uint32_t first, uint32_t last)
  * consecutive lists, always share a voter (A9). */
 static uint64_t members_hash(const struct pulse *p)
 {
-    const struct journal_members *m = journal_members(p->replica->j);
+    const struct journal_members *m = journal_members(p->local->j);
     uint64_t h = m->n;
 
     for (size_t i = 0; i < m->n; i++) {
@@ -73,9 +73,9 @@ static uint64_t members_hash(const struct pulse *p)
 
 /* Returns the newest send time such that a majority of the votes has answered that heartbeat or a later
  * one. */
-static uint64_t majority_ms(const struct pulse *p)
+static uint64_t majority_answered_ms(const struct pulse *p)
 {
-    const struct journal_members *m = journal_members(p->replica->j);
+    const struct journal_members *m = journal_members(p->local->j);
     uint64_t members = members_hash(p), best = 0;
 
     for (size_t i = 0; i < m->n; i++) {
@@ -95,14 +95,14 @@ static uint64_t majority_ms(const struct pulse *p)
     return best;
 }
 
-static void hold(struct pulse *p, uint64_t ms)
+static void advance_answered_time(struct pulse *p, uint64_t ms)
 {
     p->held_ms = ms > p->held_ms && ms <= p->base->now ? ms : p->held_ms;
 }
 
 /* ---- messages ---- */
 
-void pulse_head(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members)
+void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members)
 {
     buf_u8(b, SHELL_PULSE);
     buf_u8(b, SHELL_MESSAGE_FORMAT);
@@ -112,12 +112,12 @@ void pulse_head(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, u
     buf_u64(b, members);
 }
 
-static void say(struct pulse *p)
+static void send_pulse(struct pulse *p)
 {
-    bool leads = replica_leads(p->replica);
+    bool leads = local_state_is_coordinator(p->local);
     struct buf b = BUF_INIT;
 
-    pulse_head(&b, p->base->cfg.session, p->wanted ? p->base->now : 0, leads, members_hash(p));
+    pulse_write_header(&b, p->base->cfg.session, p->wanted ? p->base->now : 0, leads, members_hash(p));
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         if (p->answered[id].sent_ms != 0 && p->base->now < p->answered[id].heard_ms + ASKED_MS) {
             buf_u32(&b, id);
@@ -133,40 +133,40 @@ static void say(struct pulse *p)
     buf_fini(&b);
 }
 
-static bool is_due(const struct pulse *p)
+static bool pulses_are_needed(const struct pulse *p)
 {
     return p->wanted || (p->asked_ms != 0 && p->base->now < p->asked_ms + ASKED_MS);
 }
 
 void pulse_consider(struct pulse *p)
 {
-    if (!is_due(p)) {
+    if (!pulses_are_needed(p)) {
         return;
     }
-    if (replica_leads(p->replica) &&
-        counts(p, p->base->cfg.self)) { /* not if an operator has ordered its fencing */
-        hold(p, journal_heard_ms(p->replica->j));
+    if (local_state_is_coordinator(p->local) &&
+        node_may_be_answered(p, p->base->cfg.self)) { /* not if an operator has ordered its fencing */
+        advance_answered_time(p, journal_heard_ms(p->local->j));
     }
     if (p->base->now >= p->next_ms) {
         p->next_ms = p->base->now + PULSE_MS;
-        answer(p, 1, NODES_MAX);
-        say(p);
+        select_answers(p, 1, NODES_MAX);
+        send_pulse(p);
     }
 }
 
 uint64_t pulse_next_ms(const struct pulse *p)
 {
-    return is_due(p) ? p->next_ms : NEVER;
+    return pulses_are_needed(p) ? p->next_ms : NEVER;
 }
 
-static void take_answer(struct pulse *p, uint32_t from, uint64_t members, bool leads, uint64_t sent_ms)
+static void record_answer(struct pulse *p, uint32_t from, uint64_t members, bool leads, uint64_t sent_ms)
 {
     p->voter[from].members = members;
     p->voter[from].sent_ms = sent_ms;
-    hold(p, leads ? sent_ms : majority_ms(p));
+    advance_answered_time(p, leads ? sent_ms : majority_answered_ms(p));
 }
 
-bool pulse_heard(struct pulse *p, uint32_t from, struct rd *r)
+bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r)
 {
     struct beat beat = {.session = rd_u64(r), .sent_ms = rd_u64(r), .heard_ms = p->base->now};
     bool leads = rd_u8(r) != 0;
@@ -176,8 +176,9 @@ bool pulse_heard(struct pulse *p, uint32_t from, struct rd *r)
         return false;
     }
     if (beat.sent_ms != 0) {
-        answer(p, from,
-               from); /* a coordinator may answer the previous heartbeat now, before it is overwritten */
+        select_answers(
+            p, from,
+            from); /* a coordinator may answer the previous heartbeat now, before it is overwritten */
         p->heard[from] = beat;
         p->asked_ms = p->base->now;
     }
@@ -186,13 +187,13 @@ bool pulse_heard(struct pulse *p, uint32_t from, struct rd *r)
         uint64_t session = rd_u64(r), sent_ms = rd_u64(r);
 
         if (!r->bad && id == p->base->cfg.self && session == p->base->cfg.session) {
-            take_answer(p, from, members, leads, sent_ms);
+            record_answer(p, from, members, leads, sent_ms);
         }
     }
     return rd_done(r);
 }
 
-uint64_t pulse_of_coordinator(struct rd *r, uint32_t self, uint64_t session)
+uint64_t pulse_coordinator_answer(struct rd *r, uint32_t self, uint64_t session)
 {
     uint64_t newest = 0;
     bool leads;

@@ -22,7 +22,7 @@
 
 struct pulse {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct outbox *outbox;
     bool wanted;       /* this node has a watchdog */
     bool bound;        /* the other nodes rely on that watchdog (watchdog.h) */
@@ -41,14 +41,14 @@ struct pulse {
 };
 
 /* Writes the header of a SHELL_PULSE message. */
-void pulse_head(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members);
+void pulse_write_header(struct buf *b, uint64_t session, uint64_t sent_ms, bool leads, uint64_t members);
 /* Parses a SHELL_PULSE. If a coordinator sent it, returns the newest heartbeat of this node and session
  * that it answers; otherwise 0. */
-uint64_t pulse_of_coordinator(struct rd *r, uint32_t self, uint64_t session);
+uint64_t pulse_coordinator_answer(struct rd *r, uint32_t self, uint64_t session);
 /* Sends this node's heartbeat and answers when they are due. */
 void pulse_consider(struct pulse *p);
 /* Handles a SHELL_PULSE message. Returns false if it is malformed. */
-bool pulse_heard(struct pulse *p, uint32_t from, struct rd *r);
+bool pulse_on_message(struct pulse *p, uint32_t from, struct rd *r);
 uint64_t pulse_next_ms(const struct pulse *p);
 
 #endif

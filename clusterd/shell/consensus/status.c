@@ -8,7 +8,7 @@
 
 const char *status_node_name(const struct status *s, uint32_t id, char out[NAME_SIZE])
 {
-    const struct node *n = state_node(s->replica->st, id);
+    const struct node *n = state_node(s->local->st, id);
 
     if (n != NULL) {
         return n->name;
@@ -20,7 +20,8 @@ const char *status_node_name(const struct status *s, uint32_t id, char out[NAME_
     return out;
 }
 
-static void say_why(const struct status *s, const struct journal_status *j, char *why, size_t size)
+static void describe_missing_votes(const struct status *s, const struct journal_status *j, char *why,
+                                   size_t size)
 {
     const char *between = "; waiting for ";
     char name[NAME_SIZE];
@@ -48,7 +49,7 @@ static void say_why(const struct status *s, const struct journal_status *j, char
     }
 }
 
-static void say_arbiter(const struct status *s, char *why, size_t size)
+static void append_arbiter_reason(const struct status *s, char *why, size_t size)
 {
     size_t at = strlen(why);
 
@@ -62,17 +63,18 @@ bool status_quorate(const struct status *s, char *why, size_t size)
     struct journal_status *status;
 
     why[0] = '\0';
-    if (journal_is_open(s->replica->j) && s->replica->st->term != 0 && !s->base->failed) {
+    if (journal_is_open(s->local->j) && s->local->st->term != 0 && !s->base->failed) {
         return true;
     }
     if (s->persist->error[0] != '\0') {
         snprintf(why, size, "%s%s", s->persist->error,
-                 lease_is_spared(s->lease) ? "; VMs on this node keep running as long as corosync has "
-                                             "quorum, but cannot be managed until the journal is usable again"
-                                           : "");
+                 lease_is_held_by_ring(s->lease)
+                     ? "; VMs on this node keep running as long as corosync has "
+                       "quorum, but cannot be managed until the journal is usable again"
+                     : "");
         return false;
     }
-    if (replica_is_removed(s->replica)) {
+    if (local_state_is_removed(s->local)) {
         snprintf(why, size, "this host was removed from the cluster");
         return false;
     }
@@ -80,7 +82,7 @@ bool status_quorate(const struct status *s, char *why, size_t size)
         snprintf(why, size, "corosync is not responding on this host");
         return false;
     }
-    if (presence_is_deaf(s->presence)) {
+    if (presence_delivery_is_stuck(s->presence)) {
         snprintf(why, size,
                  "corosync has quorum but delivers no messages; check that the nodelist in "
                  "/etc/corosync/corosync.conf is the same on all nodes");
@@ -88,15 +90,15 @@ bool status_quorate(const struct status *s, char *why, size_t size)
     }
     status = malloc(sizeof *status);
     if (status != NULL) {
-        journal_status(s->replica->j, status);
-        say_why(s, status, why, size);
+        journal_status(s->local->j, status);
+        describe_missing_votes(s, status, why, size);
         free(status);
-        say_arbiter(s, why, size);
+        append_arbiter_reason(s, why, size);
     }
     return false;
 }
 
-void status_log_waits(struct status *s)
+void status_log_no_quorum(struct status *s)
 {
     char why[JOURNAL_TEXT_MAX];
 
@@ -114,12 +116,12 @@ void status_log_waits(struct status *s)
 
 uint64_t status_next_ms(const struct status *s)
 {
-    return journal_is_open(s->replica->j) ? NEVER : s->look_ms;
+    return journal_is_open(s->local->j) ? NEVER : s->look_ms;
 }
 
-void status_log_spared(struct status *s)
+void status_log_disk_failure(struct status *s)
 {
-    bool spared = s->persist->error[0] != '\0' && lease_is_spared(s->lease);
+    bool spared = s->persist->error[0] != '\0' && lease_is_held_by_ring(s->lease);
     char why[sizeof s->persist->error + 200];
 
     if (spared && !s->spared && !status_quorate(s, why, sizeof why)) {

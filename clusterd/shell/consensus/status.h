@@ -9,13 +9,13 @@
 
 struct status {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct presence *presence;
     struct lease *lease;
     struct persist *persist;
     uint64_t look_ms;           /* when to check the reason again */
     char why[JOURNAL_TEXT_MAX]; /* the reason that was last logged */
-    bool spared;                /* status_log_spared() has raised its alarm */
+    bool spared;                /* status_log_disk_failure() has raised its alarm */
     char arbiter[TEXT_SIZE];    /* why qnetd cannot break the tie; may be empty */
 };
 
@@ -24,10 +24,10 @@ bool status_quorate(const struct status *s, char *why, size_t size);
 /* Returns the node's name, or "node 3" (written to `out`) if it is unknown. */
 const char *status_node_name(const struct status *s, uint32_t id, char out[NAME_SIZE]);
 /* Logs why there is no quorum, whenever the reason changes. */
-void status_log_waits(struct status *s);
+void status_log_no_quorum(struct status *s);
 uint64_t status_next_ms(const struct status *s);
 /* Raises an alarm if this host's journal is unwritable while its VMs keep running (S2). An operator must
  * fix the disk. */
-void status_log_spared(struct status *s);
+void status_log_disk_failure(struct status *s);
 
 #endif

@@ -9,19 +9,19 @@
 #define TRIM_MS      (10 * 60 * 1000)
 #define TRIM_SOON_MS 1000 /* while more rows remain to be deleted */
 
-void trail_init(struct trail *t, struct base *base, struct replica *replica)
+void trail_init(struct trail *t, struct base *base, struct local_state *local)
 {
-    *t = (struct trail){base, replica, base->now + TRIM_MS};
+    *t = (struct trail){base, local, base->now + TRIM_MS};
 }
 
 static bool concerns_vm(const struct trail *t, const struct event *e, const struct job *job,
                         char vm[NAME_SIZE])
 {
     const struct op *op =
-        e->kind == EV_OP_END || e->kind == EV_CMD_OP_CANCEL ? state_op(t->replica->st, e->id) : NULL;
+        e->kind == EV_OP_END || e->kind == EV_CMD_OP_CANCEL ? state_op(t->local->st, e->id) : NULL;
     const char *name = job != NULL ? job->subject : op != NULL ? op->subject : e->subject;
 
-    if (name[0] == '\0' || state_vm(t->replica->st, name) == NULL) {
+    if (name[0] == '\0' || state_vm(t->local->st, name) == NULL) {
         return false;
     }
     snprintf(vm, NAME_SIZE, "%s", name);
@@ -45,7 +45,7 @@ static void add_detail(const struct state *st, const struct event *e, const stru
 }
 
 /* Joins multi-line text into one line. */
-static void tidy(char *text)
+static void join_lines(char *text)
 {
     char *to = text;
 
@@ -71,7 +71,7 @@ static const struct node *concerned_node(const struct state *st, const struct ev
 
 void trail_begin(const struct trail *t, const struct event *e, struct history_row *row)
 {
-    const struct state *st = t->replica->st;
+    const struct state *st = t->local->st;
     const struct job *job = e->kind == EV_JOB_RESULT ? state_job(st, e->id) : NULL;
     const struct node *n = concerned_node(st, e, job);
 
@@ -84,7 +84,7 @@ void trail_begin(const struct trail *t, const struct event *e, struct history_ro
     }
     core_describe(st, e, row->text, sizeof row->text);
     secret_mask_command(row->text, sizeof row->text);
-    tidy(row->text);
+    join_lines(row->text);
     add_detail(st, e, job, row->text, sizeof row->text);
     concerns_vm(t, e, job, row->vm);
     if (n != NULL) {
@@ -100,7 +100,7 @@ void trail_begin(const struct trail *t, const struct event *e, struct history_ro
 void trail_end(struct trail *t, const struct event *e, const struct journal_entry *entry,
                const struct applied *a, struct history_row *row)
 {
-    enum log_level level = entry->index <= t->replica->replayed ? LOG_L_DEBUG : LOG_L_NOTICE;
+    enum log_level level = entry->index <= t->local->replayed ? LOG_L_DEBUG : LOG_L_NOTICE;
     size_t len = strlen(row->text);
     const char *why;
 
@@ -134,8 +134,8 @@ void trail_end(struct trail *t, const struct event *e, const struct journal_entr
 void trail_trim(struct trail *t)
 {
     if (t->base->now >= t->trim_ms) {
-        bool more = t->base->p.store.history_trim(t->base->p.store.ctx, t->replica->st->opt.history_max_days,
-                                                  t->replica->st->opt.history_max_mib,
+        bool more = t->base->p.store.history_trim(t->base->p.store.ctx, t->local->st->opt.history_max_days,
+                                                  t->local->st->opt.history_max_mib,
                                                   t->base->p.clock.wall_ms(t->base->p.clock.ctx));
 
         t->trim_ms = t->base->now + (more ? TRIM_SOON_MS : TRIM_MS);

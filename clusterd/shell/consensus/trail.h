@@ -6,11 +6,11 @@
 
 struct trail {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     uint64_t trim_ms; /* when old rows are next deleted */
 };
 
-void trail_init(struct trail *t, struct base *base, struct replica *replica);
+void trail_init(struct trail *t, struct base *base, struct local_state *local);
 /* Starts the row for an event. Call it before applying the event, which may remove the job or VM that the
  * row names. */
 void trail_begin(const struct trail *t, const struct event *e, struct history_row *row);

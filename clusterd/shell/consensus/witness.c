@@ -10,22 +10,22 @@
 #define RETRY_MS     250
 #define RETRY_MAX_MS 5000 /* the longest delay before a recovered witness is used again */
 
-static uint64_t padded(uint64_t bytes)
+static uint64_t round_up_to_block(uint64_t bytes)
 {
     return (bytes + BLOCK - 1) / BLOCK * BLOCK;
 }
 
-static void tell(struct witness_link *w, const struct journal_event *ev)
+static void queue_event(struct witness_link *w, const struct journal_event *ev)
 {
     w->news = *ev;
 }
 
-static void tell_size(struct witness_link *w, uint64_t size)
+static void queue_size_event(struct witness_link *w, uint64_t size)
 {
-    tell(w, &(struct journal_event){.type = JOURNAL_EV_WITNESS, .witness = {size}});
+    queue_event(w, &(struct journal_event){.type = JOURNAL_EV_WITNESS, .witness = {size}});
 }
 
-static void io_end(struct witness_link *w)
+static void free_io(struct witness_link *w)
 {
     free(w->io.data);
     memset(&w->io, 0, sizeof w->io);
@@ -36,30 +36,30 @@ void witness_fini(struct witness_link *w)
     if (w->phase != WITNESS_CLOSED) {
         w->base->p.witness.close(w->base->p.witness.ctx);
     }
-    io_end(w);
+    free_io(w);
 }
 
 /* ---- open and close ---- */
 
-static void shut(struct witness_link *w)
+static void close_disk(struct witness_link *w)
 {
     if (w->phase != WITNESS_CLOSED) {
         w->base->p.witness.close(w->base->p.witness.ctx);
     }
     if (w->phase == WITNESS_OPEN) {
-        tell_size(w, 0);
+        queue_size_event(w, 0);
     }
     w->phase = WITNESS_CLOSED;
     w->size = 0;
-    io_end(w);
+    free_io(w);
 }
 
 /* Closes the disk after a failure, and schedules a retry with backoff. */
-static void lose(struct witness_link *w, const struct err *err)
+static void handle_disk_failure(struct witness_link *w, const struct err *err)
 {
     bool new = strcmp(w->error.msg, err->msg) != 0;
 
-    shut(w);
+    close_disk(w);
     w->error = *err;
     if (new) {
         base_log(w->base, LOG_L_ERROR, "this node cannot use the witness: %s%s%s", err->msg,
@@ -73,7 +73,7 @@ static void lose(struct witness_link *w, const struct err *err)
 
 static int try_open(struct witness_link *w, struct err *err)
 {
-    const struct volume *v = state_volume(replica_known(w->replica), w->at.volume);
+    const struct volume *v = state_volume(local_state_last_known(w->local), w->at.volume);
     char path[PATH_SIZE + sizeof "/" WITNESS_FILE];
 
     if (w->at.volume[0] != '\0' && v != NULL) {
@@ -86,14 +86,14 @@ static int try_open(struct witness_link *w, struct err *err)
 
 void witness_consider(struct witness_link *w)
 {
-    const struct witness *wanted = &replica_known(w->replica)->witness;
+    const struct witness *wanted = &local_state_last_known(w->local)->witness;
     struct err err = ERR_INIT;
 
     if (w->base->p.witness.ctx == NULL) {
         return;
     }
     if (wanted->index != w->at.index) {
-        shut(w);
+        close_disk(w);
         w->at = *wanted;
         w->error.rc = 0;
         w->error.msg[0] = '\0';
@@ -103,7 +103,7 @@ void witness_consider(struct witness_link *w)
         w->phase = WITNESS_OPENING;
         if (try_open(w, &err) != 0) {
             w->phase = WITNESS_CLOSED;
-            lose(w, &err);
+            handle_disk_failure(w, &err);
         }
     }
 }
@@ -119,13 +119,13 @@ void witness_opened(struct witness_link *w, uint64_t size, const struct err *err
         return;
     }
     if (err->rc != 0) {
-        lose(w, err);
+        handle_disk_failure(w, err);
         return;
     }
     w->phase = WITNESS_OPEN;
     w->size = size;
     w->open_ms = w->base->now;
-    tell_size(w, size);
+    queue_size_event(w, size);
     if (w->error.rc == 0) {
         base_log(w->base, LOG_L_INFO, "opened the witness %s (%s)", w->at.path, size_text(size).text);
     }
@@ -141,7 +141,7 @@ bool witness_waits_for(const struct witness_link *w, const struct volume *v)
 
 /* Clears the error once I/O has succeeded for as long as the last retry delay. One success is not enough,
  * because on a full volume reads succeed and only writes fail. */
-static void works(struct witness_link *w)
+static void note_io_success(struct witness_link *w)
 {
     if (w->error.rc != 0 && w->base->now < w->open_ms + w->pause_ms) {
         return;
@@ -154,19 +154,19 @@ static void works(struct witness_link *w)
     w->error.msg[0] = '\0';
 }
 
-static void answer(struct witness_link *w, bool ok)
+static void finish_io(struct witness_link *w, bool ok)
 {
     struct journal_event ev = {.type = JOURNAL_EV_WITNESS_DONE,
                                .done = {.seq = w->io.seq, .ok = ok, .data = w->io.data}};
 
     if (ok) {
-        works(w);
+        note_io_success(w);
     }
     w->io.busy = false; /* the data stays valid until the next request */
     if (w->io.forgotten) {
-        tell_size(w, w->size);
+        queue_size_event(w, w->size);
     } else {
-        tell(w, &ev);
+        queue_event(w, &ev);
     }
 }
 
@@ -183,17 +183,17 @@ static bool copy_piece(struct witness_link *w)
 static void next_piece(struct witness_link *w)
 {
     const struct witness_port *p = &w->base->p.witness;
-    uint64_t left = padded(w->io.len) - w->io.done, at = w->io.offset + w->io.done;
+    uint64_t left = round_up_to_block(w->io.len) - w->io.done, at = w->io.offset + w->io.done;
     struct err err = ERR_INIT;
     int rc;
 
     if (left == 0 || w->io.forgotten) {
-        answer(w, true);
+        finish_io(w, true);
         return;
     }
     w->io.piece = left < WITNESS_PIECE ? (size_t)left : WITNESS_PIECE;
     if (w->io.op == JOURNAL_WITNESS_COPY && !copy_piece(w)) {
-        answer(w, false); /* a newer snapshot has replaced this one */
+        finish_io(w, false); /* a newer snapshot has replaced this one */
         return;
     }
     if (w->io.op == JOURNAL_WITNESS_READ) {
@@ -204,18 +204,18 @@ static void next_piece(struct witness_link *w)
     }
     if (rc != 0) {
         err_set(&err, rc, "the helper process for witness I/O has exited");
-        lose(w, &err);
+        handle_disk_failure(w, &err);
     }
 }
 
 void witness_io(struct witness_link *w, const struct journal_action *a)
 {
-    size_t room = (size_t)padded(a->io.len);
+    size_t room = (size_t)round_up_to_block(a->io.len);
 
     if (w->phase != WITNESS_OPEN || w->news.type != 0) {
         return; /* a queued event tells the journal that the disk is gone or changed */
     }
-    io_end(w);
+    free_io(w);
     if (a->io.op == JOURNAL_WITNESS_COPY && room > WITNESS_PIECE) {
         room = WITNESS_PIECE;
     }
@@ -242,7 +242,7 @@ void witness_done(struct witness_link *w, const uint8_t *data, const struct err 
         return;
     }
     if (err->rc != 0) {
-        lose(w, err);
+        handle_disk_failure(w, err);
         return;
     }
     if (w->io.op == JOURNAL_WITNESS_READ) {
@@ -252,11 +252,11 @@ void witness_done(struct witness_link *w, const uint8_t *data, const struct err 
     next_piece(w);
 }
 
-void witness_forgotten(struct witness_link *w)
+void witness_on_journal_reload(struct witness_link *w)
 {
     if (w->io.busy) {
         w->io.forgotten = true;
     } else if (w->phase == WITNESS_OPEN) {
-        tell_size(w, w->size);
+        queue_size_event(w, w->size);
     }
 }

@@ -13,7 +13,7 @@
 
 struct witness_link {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct persist *persist;
     struct witness at; /* the witness that is open or was last tried */
     enum { WITNESS_CLOSED, WITNESS_OPENING, WITNESS_OPEN } phase;
@@ -42,7 +42,7 @@ uint64_t witness_next_ms(const struct witness_link *w);
 void witness_io(struct witness_link *w, const struct journal_action *a);
 /* Call after a journal reload, which discards the journal's knowledge of the disk and of its pending
  * request. */
-void witness_forgotten(struct witness_link *w);
+void witness_on_journal_reload(struct witness_link *w);
 /* Callbacks for the witness port's results. */
 void witness_opened(struct witness_link *w, uint64_t size, const struct err *err);
 void witness_done(struct witness_link *w, const uint8_t *data, const struct err *err);

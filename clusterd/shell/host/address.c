@@ -12,18 +12,18 @@
 #define TAKEOVER_MS (CLUSTER_ADDRESS_LIFETIME_S * 1000 + 3 * RENEW_MS)
 
 /* Reports the address's state to the cluster. `error` is empty if this node holds the address. */
-static void report(struct address *a, const char *error)
+static void report_address_state(struct address *a, const char *error)
 {
-    const struct address_report *known = address_report(a->replica->st);
+    const struct address_report *known = address_report(a->local->st);
     struct event e;
 
     if ((known != NULL && strncmp(known->error, error, sizeof known->error - 1) == 0) ||
-        replica_self(a->replica) == NULL || proposal_waits(a->proposals, EV_CLUSTER_ADDRESS)) {
+        local_state_self(a->local) == NULL || proposal_waits(a->proposals, EV_CLUSTER_ADDRESS)) {
         return;
     }
     event_init(&e, EV_CLUSTER_ADDRESS);
     e.node = a->base->cfg.self;
-    base_put(a->base, &e, "address", "%s", a->wanted);
+    base_event_put(a->base, &e, "address", "%s", a->wanted);
     if (error[0] == '\0' || event_set_text(&e, error) == 0) {
         (void)propose(a->proposals, &e, 0); /* on failure, the next renewal retries */
     }
@@ -34,7 +34,7 @@ static void report(struct address *a, const char *error)
  * interrupted whenever a node joins or leaves. */
 static bool awaits_quorum(struct address *a)
 {
-    const struct journal *j = a->replica->j;
+    const struct journal *j = a->local->j;
 
     if (a->wanted[0] == '\0' || a->base->leaving || !journal_is_coordinator(j) || journal_is_open(j)) {
         a->gap_ends_ms = 0;
@@ -47,8 +47,8 @@ static bool awaits_quorum(struct address *a)
 void address_consider(struct address *a)
 {
     const struct address_port *port = &a->base->p.address;
-    bool leads = replica_leads(a->replica) && !a->base->leaving;
-    const char *wanted = leads ? a->replica->st->opt.address : "";
+    bool leads = local_state_is_coordinator(a->local) && !a->base->leaving;
+    const char *wanted = leads ? a->local->st->opt.address : "";
     uint64_t now = a->base->now;
     struct err err = ERR_INIT;
     enum address_state state;
@@ -71,9 +71,9 @@ void address_consider(struct address *a)
     state = port->hold(port->ctx, a->wanted, &err);
     a->renew_ms = now + (state == ADDRESS_PENDING ? PENDING_MS : RENEW_MS);
     if (state == ADDRESS_HELD) {
-        report(a, "");
+        report_address_state(a, "");
     } else if (state == ADDRESS_FAILED && now >= a->leads_ms + TAKEOVER_MS) {
-        report(a, err.msg);
+        report_address_state(a, err.msg);
     }
 }
 

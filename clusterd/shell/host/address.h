@@ -11,7 +11,7 @@
 
 struct address {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     char wanted[SUBNET_ADDRESS]; /* the address last requested from the port; may be empty */
     uint64_t renew_ms;

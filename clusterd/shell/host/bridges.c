@@ -3,17 +3,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOK_MS 10000 /* also the initial delay, as libvirt may still be starting its networks */
+#define CHECK_INTERVAL_MS 10000 /* also the initial delay, as libvirt may still be starting its networks */
 
 /* A VM's network interface. */
-struct card {
+struct vm_nic {
     const char *name; /* "bridge:br0", "network:default" */
     const struct vm *vm;
 };
 
 void bridges_begin(struct bridges *b, uint64_t now)
 {
-    b->look_ms = now + LOOK_MS;
+    b->look_ms = now + CHECK_INTERVAL_MS;
 }
 
 void bridges_fini(struct bridges *b)
@@ -21,16 +21,16 @@ void bridges_fini(struct bridges *b)
     free(b->missing);
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_nic_networks(const void *a, const void *b)
 {
-    return strcmp(((const struct card *)a)->name, ((const struct card *)b)->name);
+    return strcmp(((const struct vm_nic *)a)->name, ((const struct vm_nic *)b)->name);
 }
 
 /* Lists the interfaces of all VMs, sorted by network name. The caller frees the list. Returns NULL if
  * there are none or memory runs out. */
-static struct card *list_cards(const struct state *st, unsigned *n)
+static struct vm_nic *list_vm_nics(const struct state *st, unsigned *n)
 {
-    struct card *all;
+    struct vm_nic *all;
     unsigned cards = 0;
 
     *n = 0;
@@ -40,11 +40,11 @@ static struct card *list_cards(const struct state *st, unsigned *n)
     all = cards > 0 ? malloc(cards * sizeof *all) : NULL;
     for (unsigned i = 0; all != NULL && i < st->vms; i++) {
         for (unsigned k = 0; k < st->vm[i]->networks; k++) {
-            all[(*n)++] = (struct card){st->vm[i]->network[k], st->vm[i]};
+            all[(*n)++] = (struct vm_nic){st->vm[i]->network[k], st->vm[i]};
         }
     }
     if (*n > 0) {
-        qsort(all, *n, sizeof *all, by_name);
+        qsort(all, *n, sizeof *all, compare_nic_networks);
     }
     return all;
 }
@@ -70,18 +70,18 @@ static bool note_missing(struct bridges *b, const char *name)
     return more != NULL;
 }
 
-void bridges_look(struct bridges *b, const struct base *base, const struct state *st,
-                  void (*changed)(void *arg, const struct vm *vm), void *arg)
+void bridges_check(struct bridges *b, const struct base *base, const struct state *st,
+                   void (*changed)(void *arg, const struct vm *vm), void *arg)
 {
     const struct network_port *port = &base->cfg.networks;
-    struct bridges now = {.look_ms = base->now + LOOK_MS};
+    struct bridges now = {.look_ms = base->now + CHECK_INTERVAL_MS};
     unsigned cards = 0, at = 0, end;
-    struct card *card;
+    struct vm_nic *card;
 
     if (port->has == NULL || base->now < b->look_ms) {
         return;
     }
-    card = list_cards(st, &cards);
+    card = list_vm_nics(st, &cards);
     for (unsigned i = 0; i < cards; i = end) {
         bool was = was_missing(b, &at, card[i].name);
         bool missing = !port->has(port->ctx, card[i].name) && note_missing(&now, card[i].name);
@@ -100,7 +100,7 @@ void bridges_look(struct bridges *b, const struct base *base, const struct state
 void bridges_each(const struct state *st, void (*cb)(void *arg, const char *name), void *arg)
 {
     unsigned cards;
-    struct card *card = list_cards(st, &cards);
+    struct vm_nic *card = list_vm_nics(st, &cards);
 
     for (unsigned i = 0; i < cards; i++) {
         if (i == 0 || strcmp(card[i].name, card[i - 1].name) != 0) {

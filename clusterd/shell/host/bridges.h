@@ -19,8 +19,8 @@ void bridges_begin(struct bridges *b, uint64_t now);
 void bridges_fini(struct bridges *b);
 /* When a check is due, calls `changed` for each VM whose network has appeared or disappeared since the
  * last check. */
-void bridges_look(struct bridges *b, const struct base *base, const struct state *st,
-                  void (*changed)(void *arg, const struct vm *vm), void *arg);
+void bridges_check(struct bridges *b, const struct base *base, const struct state *st,
+                   void (*changed)(void *arg, const struct vm *vm), void *arg);
 /* Calls cb once for each network that any VM uses, in order of name. */
 void bridges_each(const struct state *st, void (*cb)(void *arg, const char *name), void *arg);
 uint64_t bridges_next_ms(const struct bridges *b, const struct base *base);

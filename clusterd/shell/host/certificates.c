@@ -5,43 +5,44 @@
 
 #include "shell/run/agent_output.h"
 
-#define CHECK_MS 300000 /* libvirt's TLS socket can fail at any time */
-#define WANT_MS  20000  /* shorter interval while an operator must still fix the TLS setup */
-#define LOOK_MS  60000  /* timeout of one check; libvirt may hang */
+#define CHECK_MS         300000 /* libvirt's TLS socket can fail at any time */
+#define RECHECK_MS       20000  /* shorter interval while an operator must still fix the TLS setup */
+#define CHECK_TIMEOUT_MS 60000  /* timeout of one check; libvirt may hang */
 
-static struct hash list_hash(const struct certificates *c)
+static struct hash revocation_list_hash(const struct certificates *c)
 {
     const struct hash zero = {0, 0};
-    const char *list = c->replica->st->revoked;
+    const char *list = c->local->st->revoked;
 
     return list[0] != '\0' ? hash_bytes(zero, list, strlen(list)) : zero;
 }
 
 /* Returns true if migrations must use TLS. */
-static bool must_have(const struct certificates *c)
+static bool tls_is_required(const struct certificates *c)
 {
-    return c->replica->st->opt.migration_transport == MEMORY_BY_TLS;
+    return c->local->st->opt.migration_transport == MEMORY_BY_TLS;
 }
 
 static bool is_due(const struct certificates *c)
 {
-    return c->base->now >= c->look_ms || !hash_eq(c->refused, list_hash(c)) || c->needed != must_have(c);
+    return c->base->now >= c->look_ms || !hash_eq(c->refused, revocation_list_hash(c)) ||
+           c->needed != tls_is_required(c);
 }
 
 static void certificates_consider(void *module)
 {
     struct certificates *c = module;
-    struct run_spec spec = {.agent = "host", .action = "certificates", .timeout_ms = LOOK_MS};
+    struct run_spec spec = {.agent = "host", .action = "certificates", .timeout_ms = CHECK_TIMEOUT_MS};
     struct params none = {0};
     struct run *r;
 
     if (!is_due(c) || (r = run_new(c->runs, RUN_CERTIFICATES)) == NULL) {
         return;
     }
-    c->refused = list_hash(c);
-    c->needed = must_have(c);
+    c->refused = revocation_list_hash(c);
+    c->needed = tls_is_required(c);
     c->look_ms = c->base->now + CHECK_MS;
-    spec.request = c->replica->st->revoked;
+    spec.request = c->local->st->revoked;
     if (run_program(c->runs, r, &spec, &none) != 0) {
         run_free(c->runs, r);
     }
@@ -55,11 +56,11 @@ static uint64_t certificates_next_ms(const void *module)
 }
 
 /* Reports a setup that conflicts with migration_transport=tls, before a migration fails on it. */
-static void judge_tls(const struct certificates *c, const char *serials, char trouble[TEXT_SIZE])
+static void check_tls_requirement(const struct certificates *c, const char *serials, char trouble[TEXT_SIZE])
 {
     const char *uri = c->base->cfg.migration_uri != NULL ? c->base->cfg.migration_uri : "";
 
-    if (!must_have(c) || strstr(uri, "+tls://") != NULL) {
+    if (!tls_is_required(c) || strstr(uri, "+tls://") != NULL) {
         return;
     }
     if (uri[0] != '\0') {
@@ -100,7 +101,7 @@ static bool propose_status(struct certificates *c, struct event *e, const char *
 static void certificates_done(void *module, struct run *r, const struct run_result *res)
 {
     struct certificates *c = module;
-    const struct node *self = replica_self(c->replica);
+    const struct node *self = local_state_self(c->local);
     char serials[sizeof self->serials] = "", trouble[TEXT_SIZE] = "";
     bool no_tls = false;
     struct event e;
@@ -115,8 +116,8 @@ static void certificates_done(void *module, struct run *r, const struct run_resu
         snprintf(trouble, sizeof trouble,
                  "the node could not check its certificates; run on that node: journalctl -u clusterd");
     } else if (trouble[0] == '\0') {
-        judge_tls(c, serials, trouble);
-        c->look_ms = c->base->now + (trouble[0] == '\0' ? CHECK_MS : WANT_MS);
+        check_tls_requirement(c, serials, trouble);
+        c->look_ms = c->base->now + (trouble[0] == '\0' ? CHECK_MS : RECHECK_MS);
         no_tls = trouble[0] != '\0' && serials[0] == '\0';
     }
     if (self != NULL && !r->cancelled && status_has_changed(self, serials, trouble, no_tls) &&

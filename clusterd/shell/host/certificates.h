@@ -14,7 +14,7 @@
 
 struct certificates {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
     uint64_t look_ms;

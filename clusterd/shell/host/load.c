@@ -2,7 +2,7 @@
 
 #include "common/cleanup.h"
 
-void load_clock(struct load_watch *w)
+void load_update_time(struct load_watch *w)
 {
     w->table.now_ms = w->base->now + 1;
     w->table.wall_ms = w->base->p.clock.wall_ms(w->base->p.clock.ctx);
@@ -29,7 +29,7 @@ static void send_sample(struct load_watch *w, const struct node_sample *sample)
     }
 }
 
-bool load_heard(struct load_watch *w, uint32_t from, struct rd *r)
+bool load_on_message(struct load_watch *w, uint32_t from, struct rd *r)
 {
     struct node_sample sample;
 
@@ -47,24 +47,24 @@ bool load_heard(struct load_watch *w, uint32_t from, struct rd *r)
         }
     }
     if (rd_done(r)) {
-        load_clock(w);
-        loads_add(&w->table, w->replica->st, from, &sample);
+        load_update_time(w);
+        loads_add(&w->table, w->local->st, from, &sample);
     }
     return rd_done(r);
 }
 
-static uint64_t next_ms(const void *module)
+static uint64_t load_next_ms(const void *module)
 {
     const struct load_watch *w = module;
 
-    return w->read_ms + load_interval_ms(&w->replica->st->opt);
+    return w->read_ms + load_interval_ms(&w->local->st->opt);
 }
 
-static void consider(void *module)
+static void load_consider(void *module)
 {
     struct load_watch *w = module;
     struct run_spec spec = {.agent = "VirtualMachine", .action = "load", .timeout_ms = AGENT_LOOK_MS};
-    struct run *r = w->base->now >= next_ms(w) ? run_new(w->runs, RUN_LOAD) : NULL;
+    struct run *r = w->base->now >= load_next_ms(w) ? run_new(w->runs, RUN_LOAD) : NULL;
     struct params param = {0};
 
     if (r == NULL) {
@@ -79,7 +79,7 @@ static void consider(void *module)
     }
 }
 
-static void done(void *module, struct run *r, const struct run_result *res)
+static void load_agent_done(void *module, struct run *r, const struct run_result *res)
 {
     struct load_watch *w = module;
     struct node_sample sample;
@@ -90,7 +90,7 @@ static void done(void *module, struct run *r, const struct run_result *res)
         base_log(w->base, LOG_L_WARNING, "cannot measure the load of this host: %s",
                  res->reason[0] != '\0' ? res->reason : "the agent's output is incomplete");
     }
-    if (read && load_counters_rates(&w->counters, &now, w->replica->st, w->base->cfg.self, &sample)) {
+    if (read && load_counters_rates(&w->counters, &now, w->local->st, w->base->cfg.self, &sample)) {
         send_sample(w, &sample);
     }
     w->failing = !read;
@@ -99,7 +99,7 @@ static void done(void *module, struct run *r, const struct run_result *res)
     run_free(w->runs, r);
 }
 
-static void fini(void *module)
+static void load_watch_fini(void *module)
 {
     struct load_watch *w = module;
 
@@ -111,8 +111,8 @@ const struct probe load_probe = {
     .fact = EV_BALANCE_RESULT, /* never proposed; waits for the level that can read samples */
     .purpose = RUN_LOAD,
     .one_at_a_time = true,
-    .consider = consider,
-    .next_ms = next_ms,
-    .done = done,
-    .fini = fini,
+    .consider = load_consider,
+    .next_ms = load_next_ms,
+    .done = load_agent_done,
+    .fini = load_watch_fini,
 };

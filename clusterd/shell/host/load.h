@@ -9,7 +9,7 @@
 
 struct load_watch {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct outbox *outbox;
     struct runs *runs;
     struct loads table;
@@ -21,8 +21,8 @@ struct load_watch {
 extern const struct probe load_probe;
 
 /* Updates the table's clocks. */
-void load_clock(struct load_watch *w);
+void load_update_time(struct load_watch *w);
 /* Handles a SHELL_LOAD message. Returns false if it is malformed. */
-bool load_heard(struct load_watch *w, uint32_t from, struct rd *r);
+bool load_on_message(struct load_watch *w, uint32_t from, struct rd *r);
 
 #endif

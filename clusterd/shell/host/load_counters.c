@@ -46,15 +46,15 @@ bool load_counters_parse(const char *output, struct load_counters *c)
     return false;
 }
 
-static uint32_t clamped(double value)
+static uint32_t clamp_to_u32(double value)
 {
     return value < UINT32_MAX ? (uint32_t)value : UINT32_MAX;
 }
 
 /* Returns 0 if the counter has decreased, as it does when a vCPU or network interface is unplugged. */
-static uint32_t rate(uint64_t before, uint64_t now, double factor)
+static uint32_t counter_rate(uint64_t before, uint64_t now, double factor)
 {
-    return now > before ? clamped((double)(now - before) * factor) : 0;
+    return now > before ? clamp_to_u32((double)(now - before) * factor) : 0;
 }
 
 bool load_counters_rates(const struct load_counters *before, const struct load_counters *now,
@@ -68,9 +68,9 @@ bool load_counters_rates(const struct load_counters *before, const struct load_c
     us = (double)(now->time_us - before->time_us);
     share = ONE_CPU / us;
     kib_s = 1e6 / 1024 / us;
-    out->cpu = rate(before->cpu_us, now->cpu_us, share);
-    out->stall = rate(before->stall_us, now->stall_us, share);
-    out->available_mib = clamped((double)now->available_kib / 1024);
+    out->cpu = counter_rate(before->cpu_us, now->cpu_us, share);
+    out->stall = counter_rate(before->stall_us, now->stall_us, share);
+    out->available_mib = clamp_to_u32((double)now->available_kib / 1024);
     out->vms = 0;
     for (unsigned i = 0; i < now->vms; i++) {
         const struct vm_counters *v = &now->vm[i],
@@ -78,13 +78,13 @@ bool load_counters_rates(const struct load_counters *before, const struct load_c
         const struct vm *vm = state_vm_by_uuid(s, v->uuid);
 
         if (old != NULL && old->pid == v->pid && vm != NULL && vm_claim(vm, node) != NULL) {
-            out->vm[out->vms++] =
-                (struct vm_sample){load_key(vm),
-                                   {[LOAD_CPU] = rate(old->cpu_us, v->cpu_us, share),
-                                    [LOAD_READY] = rate(old->ready_us, v->ready_us, share),
-                                    [LOAD_SWAP] = clamped((double)v->swap_kib / 1024),
-                                    [LOAD_DISK] = rate(old->disk_bytes, v->disk_bytes, kib_s),
-                                    [LOAD_NETWORK] = rate(old->network_bytes, v->network_bytes, kib_s)}};
+            out->vm[out->vms++] = (struct vm_sample){
+                load_key(vm),
+                {[LOAD_CPU] = counter_rate(old->cpu_us, v->cpu_us, share),
+                 [LOAD_READY] = counter_rate(old->ready_us, v->ready_us, share),
+                 [LOAD_SWAP] = clamp_to_u32((double)v->swap_kib / 1024),
+                 [LOAD_DISK] = counter_rate(old->disk_bytes, v->disk_bytes, kib_s),
+                 [LOAD_NETWORK] = counter_rate(old->network_bytes, v->network_bytes, kib_s)}};
         }
     }
     return true;

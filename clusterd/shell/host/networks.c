@@ -3,17 +3,17 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LOOK_MS 2000
-#define BACK_MS 5000 /* a link must stay up this long to count as recovered */
+#define CHECK_INTERVAL_MS 2000
+#define BACK_MS           5000 /* a link must stay up this long to count as recovered */
 
-static bool may_look(const struct networks *n)
+static bool has_networks_to_check(const struct networks *n)
 {
-    return n->base->cfg.networks.find != NULL && n->replica->st->networks > 0;
+    return n->base->cfg.networks.find != NULL && n->local->st->networks > 0;
 }
 
 /* Returns true if a link that was reported as down has been up for BACK_MS. The slot is reset when a
  * different network takes its index. */
-static bool has_stayed(struct networks *n, unsigned place, const struct network *net, bool up)
+static bool link_has_stayed_up(struct networks *n, unsigned place, const struct network *net, bool up)
 {
     if (strcmp(n->up_of[place], net->name) != 0) {
         (void)snprintf(n->up_of[place], sizeof n->up_of[place], "%s", net->name);
@@ -24,9 +24,9 @@ static bool has_stayed(struct networks *n, unsigned place, const struct network 
 }
 
 /* Checks one network, and adds any change to the event. */
-static void look(struct networks *n, unsigned place, struct event *e)
+static void check_network(struct networks *n, unsigned place, struct event *e)
 {
-    const struct network *net = n->replica->st->network[place];
+    const struct network *net = n->local->st->network[place];
     node_set self = NODE_BIT(n->base->cfg.self);
     const char *known = net->address[n->base->cfg.self];
     char address[SUBNET_ADDRESS] = "";
@@ -38,11 +38,11 @@ static void look(struct networks *n, unsigned place, struct event *e)
     if (!n->base->cfg.networks.find(n->base->cfg.networks.ctx, net->subnet, address, &up)) {
         return;
     }
-    if (told && !was && known[0] != '\0' && !has_stayed(n, place, net, up)) {
+    if (told && !was && known[0] != '\0' && !link_has_stayed_up(n, place, net, up)) {
         up = false;
     }
     if (!told || up != was || strcmp(address, known) != 0) {
-        base_put(n->base, e, net->name, "%s%s", address, address[0] != '\0' && !up ? ",down" : "");
+        base_event_put(n->base, e, net->name, "%s%s", address, address[0] != '\0' && !up ? ",down" : "");
     }
 }
 
@@ -51,14 +51,15 @@ static void networks_consider(void *module)
     struct networks *n = module;
     struct event e;
 
-    if (!may_look(n) || n->base->now < n->look_ms || proposal_waits(n->proposals, EV_NODE_NETWORKS)) {
+    if (!has_networks_to_check(n) || n->base->now < n->look_ms ||
+        proposal_waits(n->proposals, EV_NODE_NETWORKS)) {
         return;
     }
-    n->look_ms = n->base->now + LOOK_MS;
+    n->look_ms = n->base->now + CHECK_INTERVAL_MS;
     event_init(&e, EV_NODE_NETWORKS);
     e.node = n->base->cfg.self;
-    for (unsigned i = 0; i < n->replica->st->networks; i++) {
-        look(n, i, &e);
+    for (unsigned i = 0; i < n->local->st->networks; i++) {
+        check_network(n, i, &e);
     }
     if (e.kvs > 0) {
         (void)propose(n->proposals, &e, 0); /* on failure, the next check retries */
@@ -70,7 +71,7 @@ static uint64_t networks_next_ms(const void *module)
 {
     const struct networks *n = module;
 
-    return may_look(n) && !proposal_waits(n->proposals, EV_NODE_NETWORKS) ? n->look_ms : NEVER;
+    return has_networks_to_check(n) && !proposal_waits(n->proposals, EV_NODE_NETWORKS) ? n->look_ms : NEVER;
 }
 
 const struct probe networks_probe = {

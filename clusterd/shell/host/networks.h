@@ -11,7 +11,7 @@
 
 struct networks {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     uint64_t look_ms;                     /* time of the next check */
     uint64_t up_ms[NETWORKS_KEPT];        /* since when a link reported as down has been up, or 0 */

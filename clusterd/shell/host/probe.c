@@ -2,9 +2,9 @@
 
 bool probe_may_run(const struct probe *p, const struct runs *rs)
 {
-    return rs->replica->st->level >= event_level(p->fact) && !rs->base->leaving &&
-           !(p->one_at_a_time && runs_has(rs, p->purpose)) && replica_self(rs->replica) != NULL &&
-           replica_is_current(rs->replica);
+    return rs->local->st->level >= event_level(p->fact) && !rs->base->leaving &&
+           !(p->one_at_a_time && runs_has(rs, p->purpose)) && local_state_self(rs->local) != NULL &&
+           local_state_is_current(rs->local);
 }
 
 void probe_consider(const struct probe *p, struct runs *rs, void *module)

@@ -30,7 +30,7 @@ static bool has_unknown_cpu(const struct processors *p, const struct vm *vm)
     if (c == NULL || (c->obs != OBS_RUNNING && c->obs != OBS_PAUSED)) {
         return false;
     }
-    return p->replica->st->level >= HOST_CPU_LEVEL ? vm->cpu_claim == 0 : vm->processor == 0;
+    return p->local->st->level >= HOST_CPU_LEVEL ? vm->cpu_claim == 0 : vm->processor == 0;
 }
 
 static bool has_unknown_machine(const struct processors *p, const struct vm *vm)
@@ -38,7 +38,7 @@ static bool has_unknown_machine(const struct processors *p, const struct vm *vm)
     const struct claim *c = idle_claim_here(p, vm);
 
     return c != NULL && (c->obs == OBS_RUNNING || c->obs == OBS_PAUSED) && vm->machine[0] == '\0' &&
-           p->replica->st->node[p->base->cfg.self].offers != 0;
+           p->local->st->node[p->base->cfg.self].offers != 0;
 }
 
 static void check_within(struct processors *p, uint64_t ms)
@@ -49,7 +49,7 @@ static void check_within(struct processors *p, uint64_t ms)
 /* A report that keeps a VM off this node is renewed often, so that a repaired host is soon used again. */
 static bool offers_exclude_a_vm(const struct processors *p)
 {
-    const struct state *st = p->replica->st;
+    const struct state *st = p->local->st;
 
     for (unsigned i = 0; i < st->vms; i++) {
         const struct vm *vm = st->vm[i];
@@ -66,7 +66,7 @@ static bool offers_exclude_a_vm(const struct processors *p)
 static unsigned list_vms(const struct processors *p, uint64_t index, char *out, size_t size)
 {
     unsigned n = 0, vms;
-    struct vm *const *here = state_on(p->replica->st, p->base->cfg.self, &vms);
+    struct vm *const *here = state_on(p->local->st, p->base->cfg.self, &vms);
     size_t at = 0;
 
     out[0] = '\0';
@@ -106,7 +106,7 @@ static void processors_consider(void *module)
     }
     p->more = asked == ASKED_MAX;
     p->whole_ms = whole ? p->base->now + HOST_CHECK_MS : p->whole_ms;
-    p->index = p->replica->applied;
+    p->index = p->local->applied;
     r = run_new(p->runs, RUN_PROCESSORS);
     if (r == NULL) {
         return;
@@ -161,15 +161,15 @@ static void propose_report(struct processors *p, struct event *e, const char *fe
 
 static void report_node(struct processors *p, const char *features, const char *models)
 {
-    const struct node *self = replica_self(p->replica);
-    const struct processor *was = self != NULL ? processor_find(p->replica->st, self->processor) : NULL;
+    const struct node *self = local_state_self(p->local);
+    const struct processor *was = self != NULL ? processor_find(p->local->st, self->processor) : NULL;
     struct event e;
 
     event_init(&e, EV_NODE_PROCESSOR);
     e.node = p->base->cfg.self;
     if (self != NULL &&
         (was == NULL || strcmp(was->features, features) != 0 || strcmp(was->models, models) != 0)) {
-        base_put(p->base, &e, "models", "%s", models);
+        base_event_put(p->base, &e, "models", "%s", models);
         propose_report(p, &e, features);
     }
     event_fini(&e);
@@ -177,7 +177,7 @@ static void report_node(struct processors *p, const char *features, const char *
 
 static void report_vm(struct processors *p, uint64_t index, const char *uuid, const struct lists *l)
 {
-    const struct state *st = p->replica->st;
+    const struct state *st = p->local->st;
     const struct vm *vm = state_vm_by_uuid(st, uuid);
     bool uses_none = l->features[0] == '\0';
     struct event e;
@@ -197,7 +197,7 @@ static void report_vm(struct processors *p, uint64_t index, const char *uuid, co
 
 static void report_offers(struct processors *p, const char *offers)
 {
-    const struct state *st = p->replica->st;
+    const struct state *st = p->local->st;
     struct event e;
 
     if (strlen(offers) == WORDS_SIZE - 1) { /* the truncated words would count as missing */
@@ -207,7 +207,7 @@ static void report_offers(struct processors *p, const char *offers)
     }
     event_init(&e, EV_NODE_OFFERS);
     e.node = p->base->cfg.self;
-    if (st->level >= event_level(e.kind) && replica_self(p->replica) != NULL &&
+    if (st->level >= event_level(e.kind) && local_state_self(p->local) != NULL &&
         strcmp(node_offers(st, e.node), offers) != 0) {
         propose_report(p, &e, offers[0] != '\0' ? offers : NULL);
     }
@@ -219,7 +219,7 @@ static void report_machine(struct processors *p, uint64_t index, const char *val
 {
     char uuid[UUID_SIZE], type[NAME_SIZE];
     const struct vm *vm =
-        sscanf(value, "%36s %63s", uuid, type) == 2 ? state_vm_by_uuid(p->replica->st, uuid) : NULL;
+        sscanf(value, "%36s %63s", uuid, type) == 2 ? state_vm_by_uuid(p->local->st, uuid) : NULL;
     struct event e;
 
     event_init(&e, EV_VM_MACHINE);
@@ -245,7 +245,7 @@ static void add_features(const struct processors *p, struct lists *l, const char
     char word[NAME_SIZE];
 
     for (int len = 0; sscanf(words, " %63s%n", word, &len) == 1; words += len) {
-        if (p->replica->st->level >= HOST_CPU_LEVEL || strchr(word, '=') == NULL) {
+        if (p->local->st->level >= HOST_CPU_LEVEL || strchr(word, '=') == NULL) {
             add_words(l->features, sizeof l->features, word);
         }
     }
@@ -287,7 +287,7 @@ static void processors_done(void *module, struct run *r, const struct run_result
     size_t len;
     bool failed = !res->started || res->timed_out || res->code != 0;
 
-    if (offers_exclude_a_vm(p) || (failed && node_offers(p->replica->st, p->base->cfg.self)[0] != '\0')) {
+    if (offers_exclude_a_vm(p) || (failed && node_offers(p->local->st, p->base->cfg.self)[0] != '\0')) {
         check_within(p, RETRY_MS);
     }
     if (failed) {

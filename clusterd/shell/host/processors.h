@@ -11,7 +11,7 @@
 
 struct processors {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
     uint64_t whole_ms; /* next check of the host and of all unreported VMs */

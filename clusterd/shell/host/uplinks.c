@@ -15,7 +15,7 @@ struct survey {
     char lost[UPLINKS_SIZE];
 };
 
-static bool has_had(const struct uplinks *u, uint64_t hash)
+static bool has_had_uplink(const struct uplinks *u, uint64_t hash)
 {
     for (unsigned i = 0; i < u->hads; i++) {
         if (u->had[i] == hash) {
@@ -31,7 +31,7 @@ static void survey_network(void *arg, const char *name)
     struct uplinks *u = s->u;
     const struct network_port *port = &u->base->cfg.networks;
     enum uplink state = port->uplink(port->ctx, name);
-    bool had = has_had(u, name_hash(name));
+    bool had = has_had_uplink(u, name_hash(name));
     size_t len = strlen(s->lost);
     uint64_t *more = state != UPLINK_NONE && !had && u->hads < HAD_MAX
                          ? realloc(u->had, (u->hads + 1) * sizeof *more)
@@ -58,13 +58,13 @@ static uint64_t uplinks_next_ms(const void *module)
 static void uplinks_consider(void *module)
 {
     struct uplinks *u = module;
-    struct survey s = {.u = u, .self = replica_self(u->replica)};
+    struct survey s = {.u = u, .self = local_state_self(u->local)};
 
     if (u->base->now < uplinks_next_ms(u)) {
         return;
     }
     u->next_ms = u->base->now + INTERVAL_MS;
-    bridges_each(u->replica->st, survey_network, &s);
+    bridges_each(u->local->st, survey_network, &s);
     if (strcmp(s.lost, s.self->uplinks.lost) != 0) {
         /* If this fails, the next survey reports it. */
         (void)propose_about(u->proposals, "", &(struct event){.kind = EV_NODE_UPLINKS},

@@ -11,7 +11,7 @@
 
 struct uplinks {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     uint64_t next_ms;
     uint64_t *had; /* owned; name hashes of the networks that have had an uplink */

@@ -22,24 +22,24 @@ void volume_checks_fini(struct volume_checks *vc)
 
 /* ---- agent parameters ---- */
 
-static void put_cluster(struct volume_checks *vc, const char *name, struct params *param)
+static void put_cluster_id(struct volume_checks *vc, const char *name, struct params *param)
 {
     struct journal_status status;
 
-    journal_status(vc->replica->j, &status);
+    journal_status(vc->local->j, &status);
     params_put(param, name, "%016llx%016llx", (unsigned long long)status.cluster.hi,
                (unsigned long long)status.cluster.lo);
 }
 
-void volume_checks_put(struct volume_checks *vc, const struct volume *v, const struct job *job,
-                       struct params *param)
+void volume_checks_put_params(struct volume_checks *vc, const struct volume *v, const struct job *job,
+                              struct params *param)
 {
     bool accepted = job != NULL && identity_accepts(v, job);
 
-    if (vc->replica->st->level < IDENTITY_LEVEL) {
+    if (vc->local->st->level < IDENTITY_LEVEL) {
         return;
     }
-    put_cluster(vc, VOLUME_PARAM(cluster_id), param);
+    put_cluster_id(vc, VOLUME_PARAM(cluster_id), param);
     params_put(param, VOLUME_PARAM(cluster), "%s", vc->base->cfg.cluster);
     if (accepted) {
         params_put(param, VOLUME_PARAM(owner), "take");
@@ -48,7 +48,7 @@ void volume_checks_put(struct volume_checks *vc, const struct volume *v, const s
     params_put(param, VOLUME_PARAM(nonce), "%llu", (unsigned long long)v->id.current);
     params_put(param, VOLUME_PARAM(storage_id), "%s", v->id.storage);
     /* An arriving VM would otherwise open its disks before this node has verified the new mount (D9). */
-    if (volume_awaits_arrival(vc->replica->st, v, vc->base->cfg.self)) {
+    if (volume_awaits_arrival(vc->local->st, v, vc->base->cfg.self)) {
         params_put(param, VOLUME_PARAM(hold_arrivals), "1");
     }
     if (v->removing) {
@@ -58,19 +58,20 @@ void volume_checks_put(struct volume_checks *vc, const struct volume *v, const s
     }
 }
 
-void volume_checks_put_vm(struct volume_checks *vc, const struct vm *vm, enum job_kind kind,
-                          struct params *param)
+void volume_checks_put_vm_params(struct volume_checks *vc, const struct vm *vm, enum job_kind kind,
+                                 struct params *param)
 {
     static const bool uses_disks[JOB_KINDS] = {
         [JOB_START] = true,   [JOB_RESTORE] = true, [JOB_RESUME] = true, [JOB_SAVE] = true,
         [JOB_MIGRATE] = true, [JOB_MIRROR] = true,  [JOB_COPY] = true,   [JOB_HAND_OVER] = true};
-    const struct state *st = vc->replica->st;
+    const struct state *st = vc->local->st;
     char list[EVENT_VALUE_MAX];
     size_t len = 0;
 
     for (unsigned i = 0; i < st->volumes && uses_disks[kind] && len + NAME_SIZE + 24 < sizeof list; i++) {
         const struct volume *v = st->volume[i];
-        bool used = vm_is_on(vm, v) || (job_row(kind)->time == TIME_COPY && copy_is_on(vm->copy, v));
+        bool used =
+            vm_uses_volume(vm, v) || (job_row(kind)->time == TIME_COPY && copy_involves_volume(vm->copy, v));
 
         /* Skip a volume that this node has lost: the VM may leave, and a read would hang (D8). */
         if (v->id.current != 0 && used && (v->lost & NODE_BIT(vc->base->cfg.self)) == 0) {
@@ -79,14 +80,14 @@ void volume_checks_put_vm(struct volume_checks *vc, const struct vm *vm, enum jo
         }
     }
     if (len > 0) {
-        put_cluster(vc, VM_PARAM(cluster_id), param);
+        put_cluster_id(vc, VM_PARAM(cluster_id), param);
         params_put(param, VM_PARAM(nonces), "%s", list);
     }
 }
 
 /* ---- reading and writing ---- */
 
-static struct volume_check *find(const struct volume_checks *vc, const char *name)
+static struct volume_check *find_volume_check(const struct volume_checks *vc, const char *name)
 {
     for (unsigned i = 0; i < vc->checks; i++) {
         if (strcmp(vc->check[i].name, name) == 0) {
@@ -96,7 +97,7 @@ static struct volume_check *find(const struct volume_checks *vc, const char *nam
     return NULL;
 }
 
-static bool is_running(const struct volume_checks *vc, const struct volume *v)
+static bool verify_is_running(const struct volume_checks *vc, const struct volume *v)
 {
     for (const struct run *r = vc->runs->first; r != NULL; r = r->next) {
         if (r->purpose == RUN_VERIFY && strcmp(r->job.subject, v->name) == 0) {
@@ -108,7 +109,7 @@ static bool is_running(const struct volume_checks *vc, const struct volume *v)
 
 static uint64_t period_ms(const struct volume_checks *vc)
 {
-    uint64_t ms = (uint64_t)RENEW_EACH_MS * vc->replica->st->volumes;
+    uint64_t ms = (uint64_t)RENEW_EACH_MS * vc->local->st->volumes;
 
     return ms > RENEW_MS ? ms : RENEW_MS;
 }
@@ -116,8 +117,8 @@ static uint64_t period_ms(const struct volume_checks *vc)
 /* Runs the agent to write (NONCE_WRITTEN) or read (NONCE_READ) a nonce. `key` is the agent parameter that
  * carries the nonce. It is NULL if this node has read the nonce before, so that the agent does not wait
  * for it. */
-static void verify(struct volume_checks *vc, const struct volume *v, enum nonce_step step, uint64_t nonce,
-                   const char *key)
+static void run_verify_agent(struct volume_checks *vc, const struct volume *v, enum nonce_step step,
+                             uint64_t nonce, const char *key)
 {
     struct run *r = run_new(vc->runs, RUN_VERIFY);
     struct params param = {0};
@@ -128,7 +129,7 @@ static void verify(struct volume_checks *vc, const struct volume *v, enum nonce_
     (void)snprintf(r->job.subject, sizeof r->job.subject, "%s", v->name);
     r->result.num = step;
     r->result.index = nonce;
-    volume_checks_put(vc, v, NULL, &param);
+    volume_checks_put_params(vc, v, NULL, &param);
     if (key != NULL) {
         params_put(&param, key, "%llu", (unsigned long long)nonce);
     }
@@ -140,7 +141,7 @@ static void verify(struct volume_checks *vc, const struct volume *v, enum nonce_
     }
 }
 
-static void report(struct volume_checks *vc, const struct volume *v, struct event *e)
+static void report_nonce_step(struct volume_checks *vc, const struct volume *v, struct event *e)
 {
     e->kind = EV_VOLUME_NONCE;
     e->node = vc->base->cfg.self;
@@ -157,7 +158,7 @@ static void wake_at(struct volume_checks *vc, uint64_t ms)
     vc->next_ms = ms < vc->next_ms ? ms : vc->next_ms;
 }
 
-static void announce(struct volume_checks *vc, const struct volume *v, struct volume_check *c)
+static void announce_nonce_if_due(struct volume_checks *vc, const struct volume *v, struct volume_check *c)
 {
     uint64_t due_ms = nonce_is_due(v) || c->announce_ms > c->renew_ms ? c->announce_ms : c->renew_ms;
     struct event e;
@@ -170,16 +171,16 @@ static void announce(struct volume_checks *vc, const struct volume *v, struct vo
     wake_at(vc, c->announce_ms);
     event_init(&e, EV_VOLUME_NONCE);
     e.num = NONCE_ANNOUNCE;
-    report(vc, v, &e);
+    report_nonce_step(vc, v, &e);
     event_fini(&e);
 }
 
-static void consider(struct volume_checks *vc, const struct volume *v, struct volume_check *c)
+static void check_volume_nonce(struct volume_checks *vc, const struct volume *v, struct volume_check *c)
 {
     uint32_t self = vc->base->cfg.self;
     uint64_t expected = nonce_expected(v, self);
 
-    if (is_running(vc, v)) {
+    if (verify_is_running(vc, v)) {
         return;
     }
     if ((v->id.unknown & NODE_BIT(self)) != 0 && c->read_ms > vc->base->now + RETRY_MS) {
@@ -188,33 +189,33 @@ static void consider(struct volume_checks *vc, const struct volume *v, struct vo
     if (v->id.writer == self && !v->id.written && c->written != v->id.pending) {
         c->written = c->read = v->id.pending;
         c->read_ms = vc->base->now + 2 * period_ms(vc);
-        verify(vc, v, NONCE_WRITTEN, v->id.pending, VOLUME_PARAM(write_nonce));
+        run_verify_agent(vc, v, NONCE_WRITTEN, v->id.pending, VOLUME_PARAM(write_nonce));
     } else if (expected > c->read || vc->base->now >= c->read_ms) {
         const char *key = expected > c->read ? VOLUME_PARAM(await_nonce) : NULL;
 
         c->read = expected;
         c->read_ms = vc->base->now + 2 * period_ms(vc);
-        verify(vc, v, NONCE_READ, expected, key);
+        run_verify_agent(vc, v, NONCE_READ, expected, key);
     } else if (nonce_writer(v) == self) {
-        announce(vc, v, c);
+        announce_nonce_if_due(vc, v, c);
     }
     wake_at(vc, c->read_ms);
 }
 
-static bool is_checked(const struct volume_checks *vc, const struct volume *v)
+static bool needs_nonce_check(const struct volume_checks *vc, const struct volume *v)
 {
     return v != NULL && v->id.has_nonce && !v->removing && (v->online & NODE_BIT(vc->base->cfg.self)) != 0;
 }
 
 void volume_checks_consider(struct volume_checks *vc)
 {
-    const struct state *st = vc->replica->st;
+    const struct state *st = vc->local->st;
 
     vc->next_ms = NEVER;
     if (vc->base->leaving) { /* hung storage must not delay the daemon's exit (N2) */
         runs_cancel(vc->runs, RUN_VERIFY);
     }
-    if (vc->base->leaving || replica_self(vc->replica) == NULL || !replica_is_current(vc->replica)) {
+    if (vc->base->leaving || local_state_self(vc->local) == NULL || !local_state_is_current(vc->local)) {
         return;
     }
     if (vc->checks < st->volumes) {
@@ -232,7 +233,7 @@ void volume_checks_consider(struct volume_checks *vc)
         const struct volume *v = st->volume[i];
         struct volume_check *c = &vc->check[i];
 
-        if (!is_checked(vc, v)) {
+        if (!needs_nonce_check(vc, v)) {
             c->name[0] = '\0';
             continue;
         }
@@ -240,24 +241,24 @@ void volume_checks_consider(struct volume_checks *vc)
             *c = (struct volume_check){.read_ms = vc->base->now + period_ms(vc)};
             (void)snprintf(c->name, sizeof c->name, "%s", v->name);
         }
-        consider(vc, v, c);
+        check_volume_nonce(vc, v, c);
     }
 }
 
 uint64_t volume_checks_next_ms(const struct volume_checks *vc)
 {
-    return vc->checks > 0 && replica_is_current(vc->replica) ? vc->next_ms : NEVER;
+    return vc->checks > 0 && local_state_is_current(vc->local) ? vc->next_ms : NEVER;
 }
 
 /* Makes the next round (`round`) or the next read due immediately, for each volume of the VM. */
-static void hurry(struct volume_checks *vc, const char *name, bool round)
+static void expedite_vm_volumes(struct volume_checks *vc, const char *name, bool round)
 {
-    const struct state *st = vc->replica->st;
+    const struct state *st = vc->local->st;
     const struct vm *vm = state_vm(st, name);
 
     for (unsigned i = 0; vm != NULL && i < vm->disks; i++) {
         const struct volume *v = vm_volume(st, vm->disk[i]);
-        struct volume_check *c = v != NULL ? find(vc, v->name) : NULL;
+        struct volume_check *c = v != NULL ? find_volume_check(vc, v->name) : NULL;
 
         if (c != NULL) {
             *(round ? &c->renew_ms : &c->read_ms) = 0;
@@ -267,23 +268,26 @@ static void hurry(struct volume_checks *vc, const char *name, bool round)
 
 void volume_checks_applied(struct volume_checks *vc, const struct event *e, const struct applied *a)
 {
-    struct volume_check *c = e->kind == EV_VOLUME_NONCE && a->rc == 0 ? find(vc, e->subject) : NULL;
-    const struct op *o = e->kind == EV_OP_END && a->rc == 0 ? state_op(vc->replica->st, e->id) : NULL;
+    struct volume_check *c =
+        e->kind == EV_VOLUME_NONCE && a->rc == 0 ? find_volume_check(vc, e->subject) : NULL;
+    const struct op *o = e->kind == EV_OP_END && a->rc == 0 ? state_op(vc->local->st, e->id) : NULL;
 
     if (c != NULL && e->num == NONCE_ANNOUNCE) {
         c->renew_ms = vc->base->now + period_ms(vc);
     } else if (c != NULL && e->num == NONCE_WRITTEN) {
         c->announce_ms = 0;
     } else if (o != NULL && (o->kind == OP_STOP || o->kind == OP_SAVE)) {
-        hurry(vc, o->subject, true); /* a copy from before the VM's last write must not verify */
+        expedite_vm_volumes(vc, o->subject,
+                            true); /* a copy from before the VM's last write must not verify */
     } else if (e->kind == EV_JOB && e->num == JOB_MIGRATE && e->to == vc->base->cfg.self && a->rc == 0) {
-        hurry(vc, e->subject, false); /* no agent runs on a live migration's target to verify it */
+        expedite_vm_volumes(vc, e->subject,
+                            false); /* no agent runs on a live migration's target to verify it */
     }
 }
 
-void volume_checks_doubt(struct volume_checks *vc, const struct volume *v)
+void volume_checks_read_soon(struct volume_checks *vc, const struct volume *v)
 {
-    struct volume_check *c = find(vc, v->name);
+    struct volume_check *c = find_volume_check(vc, v->name);
 
     if (c != NULL) {
         c->read_ms = 0;
@@ -303,7 +307,7 @@ static bool read_result(struct volume_checks *vc, const struct volume *v, const 
         e->num = NONCE_FULL;
     } else if (ran && output_value(res->output, RESULT_nonce, value, sizeof value)) {
         e->id = number_of(value, 0);
-        return wrote || nonce_is_news(v, vc->base->cfg.self, e->index, e->id);
+        return wrote || nonce_changes_state(v, vc->base->cfg.self, e->index, e->id);
     } else {
         e->num = NONCE_UNKNOWN; /* never counts as different or lost storage (D9) */
         (void)event_set_text(e, res->reason);
@@ -314,12 +318,12 @@ static bool read_result(struct volume_checks *vc, const struct volume *v, const 
 
 void volume_checks_done(struct volume_checks *vc, struct run *r, const struct run_result *res)
 {
-    const struct volume *v = state_volume(vc->replica->st, r->job.subject);
-    struct volume_check *c = find(vc, r->job.subject);
+    const struct volume *v = state_volume(vc->local->st, r->job.subject);
+    struct volume_check *c = find_volume_check(vc, r->job.subject);
 
-    if (is_checked(vc, v) && c != NULL && !r->cancelled) {
+    if (needs_nonce_check(vc, v) && c != NULL && !r->cancelled) {
         if (read_result(vc, v, res, &r->result)) {
-            report(vc, v, &r->result);
+            report_nonce_step(vc, v, &r->result);
         }
         if (r->result.num == NONCE_REMOUNTED) { /* retry: a busy volume rejects this report */
             c->read_ms = vc->base->now + RETRY_MS;

@@ -21,7 +21,7 @@ struct volume_check {
 
 struct volume_checks {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
     struct volume_check *check; /* owned; in the order of the state's volumes */
@@ -34,15 +34,15 @@ void volume_checks_consider(struct volume_checks *vc);
 uint64_t volume_checks_next_ms(const struct volume_checks *vc);
 void volume_checks_applied(struct volume_checks *vc, const struct event *e, const struct applied *a);
 /* Schedules an immediate read of the volume's nonce. */
-void volume_checks_doubt(struct volume_checks *vc, const struct volume *v);
+void volume_checks_read_soon(struct volume_checks *vc, const struct volume *v);
 void volume_checks_done(struct volume_checks *vc, struct run *r, const struct run_result *res);
 /* Adds the parameters with which the SharedVolume agent identifies the volume's storage. `job` is NULL for
  * a monitor or a mount outside a job. */
-void volume_checks_put(struct volume_checks *vc, const struct volume *v, const struct job *job,
-                       struct params *param);
+void volume_checks_put_params(struct volume_checks *vc, const struct volume *v, const struct job *job,
+                              struct params *param);
 /* Adds the parameters with which the VirtualMachine agent verifies the VM's volumes immediately before a
  * job. */
-void volume_checks_put_vm(struct volume_checks *vc, const struct vm *vm, enum job_kind kind,
-                          struct params *param);
+void volume_checks_put_vm_params(struct volume_checks *vc, const struct vm *vm, enum job_kind kind,
+                                 struct params *param);
 
 #endif

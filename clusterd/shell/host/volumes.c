@@ -7,20 +7,20 @@
 #include "core/op/op.h"
 #include "core/volume/volume_identity.h"
 
-#define LOOK_MS      60000 /* average interval of the regular check */
-#define NOT_MOUNTED  7     /* OCF_NOT_RUNNING */
-#define SEEK_MS      10000
-#define SEEK_MOST_MS 20000 /* timeout of one poll, which may have to mount the storage */
-#define TIME_MS      2000  /* interval of latency measurements */
-#define TIMED_STARTS 4     /* fewer simultaneous starts do not count as a boot storm */
-#define STAMP_MS     2000  /* well within the period that agents/host/inspect_storage.c observes */
+#define CHECK_INTERVAL_MS   60000 /* average interval of the regular check */
+#define NOT_MOUNTED         7     /* OCF_NOT_RUNNING */
+#define POLL_INTERVAL_MS    10000
+#define POLL_TIMEOUT_MS     20000 /* timeout of one poll, which may have to mount the storage */
+#define LATENCY_INTERVAL_MS 2000  /* interval of latency measurements */
+#define TIMED_STARTS        4     /* fewer simultaneous starts do not count as a boot storm */
+#define STAMP_MS            2000  /* well within the period that agents/host/inspect_storage.c observes */
 
-static bool is_here(const struct volumes *vs, const struct volume *v)
+static bool is_online_here(const struct volumes *vs, const struct volume *v)
 {
     return v != NULL && !v->removing && (v->online & ~v->busy & NODE_BIT(vs->base->cfg.self)) != 0;
 }
 
-static bool is_looked_at(const struct volumes *vs, const struct volume *v, enum run_purpose purpose)
+static bool has_run_for_volume(const struct volumes *vs, const struct volume *v, enum run_purpose purpose)
 {
     for (const struct run *r = vs->runs->first; r != NULL; r = r->next) {
         if (r->purpose == purpose && strcmp(r->job.subject, v->name) == 0) {
@@ -34,20 +34,20 @@ static bool is_looked_at(const struct volumes *vs, const struct volume *v, enum 
  * Runs the monitor action without the `source` parameter. If the source was remounted, the volume's own
  * mount may still work, and VMs using it would keep a restart from replacing it.
  */
-static int look(struct volumes *vs, struct run *r, const struct volume *v)
+static int run_monitor(struct volumes *vs, struct run *r, const struct volume *v)
 {
     struct params param = {0};
 
-    volume_checks_put(vs->checks, v, NULL, &param);
+    volume_checks_put_params(vs->checks, v, NULL, &param);
     return run_volume_agent(vs->runs, r, v, "monitor", AGENT_LOOK_MS, &param);
 }
 
-static void begin(struct volumes *vs, const struct volume *v)
+static void start_volume_check(struct volumes *vs, const struct volume *v)
 {
     struct run *r;
 
-    if (!is_here(vs, v) || is_looked_at(vs, v, RUN_VOLUME) ||
-        vs->replica->st->level < event_level(EV_VOLUME_SEEN)) {
+    if (!is_online_here(vs, v) || has_run_for_volume(vs, v, RUN_VOLUME) ||
+        vs->local->st->level < event_level(EV_VOLUME_SEEN)) {
         return;
     }
     r = run_new(vs->runs, RUN_VOLUME);
@@ -55,31 +55,31 @@ static void begin(struct volumes *vs, const struct volume *v)
         return;
     }
     (void)snprintf(r->job.subject, sizeof r->job.subject, "%s", v->name);
-    if (look(vs, r, v) != 0) {
+    if (run_monitor(vs, r, v) != 0) {
         run_free(vs->runs, r);
     }
 }
 
 /* ---- waiting for storage ---- */
 
-static bool may_look(const struct volumes *vs)
+static bool may_check_volumes(const struct volumes *vs)
 {
-    return !vs->base->leaving && replica_self(vs->replica) != NULL && replica_is_current(vs->replica);
+    return !vs->base->leaving && local_state_self(vs->local) != NULL && local_state_is_current(vs->local);
 }
 
 /* Returns true if the volume failed to start here and awaits a retry, or holds a witness that cannot be
  * opened. The witness's vote may be needed to open a term. */
-static bool waits(const struct volumes *vs, const struct volume *v)
+static bool waits_for_storage(const struct volumes *vs, const struct volume *v)
 {
     return !vs->base->leaving && !v->removing && !volume_is_exclusive(v) &&
            (witness_waits_for(vs->witness, v) ||
-            (may_look(vs) && (v->wait & ~v->online & ~v->busy & NODE_BIT(vs->base->cfg.self)) != 0));
+            (may_check_volumes(vs) && (v->wait & ~v->online & ~v->busy & NODE_BIT(vs->base->cfg.self)) != 0));
 }
 
-static void seek(struct volumes *vs, const struct volume *v)
+static void poll_storage(struct volumes *vs, const struct volume *v)
 {
     struct params param = {0};
-    struct run *r = is_looked_at(vs, v, RUN_SEEK) ? NULL : run_new(vs->runs, RUN_SEEK);
+    struct run *r = has_run_for_volume(vs, v, RUN_SEEK) ? NULL : run_new(vs->runs, RUN_SEEK);
 
     if (r == NULL) {
         return;
@@ -89,8 +89,8 @@ static void seek(struct volumes *vs, const struct volume *v)
     if (v->size_bytes != 0) {
         params_put(&param, VOLUME_PARAM(known), "1");
     }
-    volume_checks_put(vs->checks, v, NULL, &param);
-    if (run_volume_agent(vs->runs, r, v, "mount", SEEK_MOST_MS, &param) != 0) {
+    volume_checks_put_params(vs->checks, v, NULL, &param);
+    if (run_volume_agent(vs->runs, r, v, "mount", POLL_TIMEOUT_MS, &param) != 0) {
         run_free(vs->runs, r);
     }
 }
@@ -98,7 +98,7 @@ static void seek(struct volumes *vs, const struct volume *v)
 /* Returns the slot that holds this hash, or NULL. */
 static uint64_t *find_missing(struct volumes *vs, uint64_t hash)
 {
-    for (unsigned i = 0; i < VOLUMES_SOUGHT; i++) {
+    for (unsigned i = 0; i < VOLUMES_MISSING_MAX; i++) {
         if (vs->missing[i] == hash) {
             return &vs->missing[i];
         }
@@ -108,9 +108,9 @@ static uint64_t *find_missing(struct volumes *vs, uint64_t hash)
 
 /* Notifies the coordinator only if the storage was seen missing before. Otherwise the start failed for
  * another reason, and a successful mount proves nothing. */
-void volumes_sought(struct volumes *vs, struct run *r, const struct run_result *res)
+void volumes_poll_done(struct volumes *vs, struct run *r, const struct run_result *res)
 {
-    const struct volume *v = state_volume(vs->replica->st, r->job.subject);
+    const struct volume *v = state_volume(vs->local->st, r->job.subject);
     uint64_t *at = v != NULL ? find_missing(vs, name_hash(v->name)) : NULL;
     bool there = res->started && !res->timed_out && res->code == 0;
     struct buf b = BUF_INIT;
@@ -133,52 +133,53 @@ void volumes_sought(struct volumes *vs, struct run *r, const struct run_result *
 
 /* Returns true if another node has lost the volume. Successful writes from this node show that only that
  * node's path has failed, and not the storage (D8). */
-static bool is_watched(const struct volumes *vs, const struct volume *v)
+static bool is_lost_elsewhere(const struct volumes *vs, const struct volume *v)
 {
-    return v->lost != 0 && may_look(vs) && is_here(vs, v);
+    return v->lost != 0 && may_check_volumes(vs) && is_online_here(vs, v);
 }
 
-static void seek_all(struct volumes *vs)
+static void poll_all_volumes(struct volumes *vs)
 {
-    for (unsigned i = 0; i < vs->replica->st->volumes; i++) {
-        const struct volume *v = vs->replica->st->volume[i];
+    for (unsigned i = 0; i < vs->local->st->volumes; i++) {
+        const struct volume *v = vs->local->st->volume[i];
 
-        if (waits(vs, v)) {
-            vs->seek_ms = vs->base->now + SEEK_MS;
-            seek(vs, v);
-        } else if (is_watched(vs, v)) {
-            vs->seek_ms = vs->base->now + SEEK_MS;
-            begin(vs, v);
+        if (waits_for_storage(vs, v)) {
+            vs->seek_ms = vs->base->now + POLL_INTERVAL_MS;
+            poll_storage(vs, v);
+        } else if (is_lost_elsewhere(vs, v)) {
+            vs->seek_ms = vs->base->now + POLL_INTERVAL_MS;
+            start_volume_check(vs, v);
         }
     }
 }
 
 /* Returns the volume on which to write a liveness stamp while a node is absent, or NULL. The absent node
  * may only be partitioned, and `quorum force` there sees from the stamp that this node is alive (A16). */
-static const struct volume *to_stamp(const struct volumes *vs)
+static const struct volume *volume_to_stamp(const struct volumes *vs)
 {
-    const struct state *st = vs->replica->st;
+    const struct state *st = vs->local->st;
     const struct volume *v = NULL;
 
-    for (unsigned i = 0; i < st->volumes && v == NULL && state_absent(st) != NULL && may_look(vs); i++) {
-        v = strcmp(st->volume[i]->type, "directory") == 0 && is_here(vs, st->volume[i]) ? st->volume[i]
-                                                                                        : NULL;
+    for (unsigned i = 0; i < st->volumes && v == NULL && state_absent(st) != NULL && may_check_volumes(vs);
+         i++) {
+        v = strcmp(st->volume[i]->type, "directory") == 0 && is_online_here(vs, st->volume[i]) ? st->volume[i]
+                                                                                               : NULL;
     }
     return v;
 }
 
 /* Returns true if this is the lowest node that has the volume. All nodes see the same free space and
  * latency, so only that node reports them. */
-static bool reports(const struct volumes *vs, const struct volume *v)
+static bool is_reporting_node(const struct volumes *vs, const struct volume *v)
 {
     return (v->online & (NODE_BIT(vs->base->cfg.self) - 1)) == 0;
 }
 
 /* Returns true while VMs are booting from the volume, because its latency limits further starts
  * (start_latency_ms). */
-static bool is_timed(const struct volumes *vs, const struct volume *v)
+static bool needs_latency_check(const struct volumes *vs, const struct volume *v)
 {
-    const struct state *st = vs->replica->st;
+    const struct state *st = vs->local->st;
     int64_t now_ms;
 
     if (v->starts < TIMED_STARTS && v->slow == 0) {
@@ -191,37 +192,38 @@ static bool is_timed(const struct volumes *vs, const struct volume *v)
     if (!volume_has_files(v) || now_ms < v->starts_ms || now_ms - v->starts_ms >= 2 * BOOT_MS) {
         return false;
     }
-    return reports(vs, v) && is_here(vs, v) && may_look(vs);
+    return is_reporting_node(vs, v) && is_online_here(vs, v) && may_check_volumes(vs);
 }
 
 void volumes_consider(struct volumes *vs)
 {
     bool times = vs->base->now >= vs->time_ms;
 
-    for (unsigned i = 0; times && i < vs->replica->st->volumes; i++) {
-        if (is_timed(vs, vs->replica->st->volume[i])) {
-            vs->time_ms = vs->base->now + TIME_MS;
-            begin(vs, vs->replica->st->volume[i]);
+    for (unsigned i = 0; times && i < vs->local->st->volumes; i++) {
+        if (needs_latency_check(vs, vs->local->st->volume[i])) {
+            vs->time_ms = vs->base->now + LATENCY_INTERVAL_MS;
+            start_volume_check(vs, vs->local->st->volume[i]);
         }
     }
-    if (vs->base->now >= vs->stamp_ms && to_stamp(vs) != NULL) {
+    if (vs->base->now >= vs->stamp_ms && volume_to_stamp(vs) != NULL) {
         vs->stamp_ms = vs->base->now + STAMP_MS;
-        begin(vs, to_stamp(vs));
+        start_volume_check(vs, volume_to_stamp(vs));
     }
     if (vs->base->leaving) { /* hung storage must not delay the daemon's exit (N2) */
         runs_cancel(vs->runs, RUN_VOLUME);
         runs_cancel(vs->runs, RUN_SEEK);
     }
     if (vs->base->now >= vs->seek_ms) {
-        seek_all(vs);
+        poll_all_volumes(vs);
     }
-    if (!may_look(vs) || vs->base->now < vs->look_ms) {
+    if (!may_check_volumes(vs) || vs->base->now < vs->look_ms) {
         return;
     }
     /* Randomized, so that the nodes' checks do not all write to the storage simultaneously. */
-    vs->look_ms = vs->base->now + LOOK_MS / 2 + vs->base->p.clock.random(vs->base->p.clock.ctx) % LOOK_MS;
-    for (unsigned i = 0; i < vs->replica->st->volumes; i++) {
-        begin(vs, vs->replica->st->volume[i]);
+    vs->look_ms = vs->base->now + CHECK_INTERVAL_MS / 2 +
+                  vs->base->p.clock.random(vs->base->p.clock.ctx) % CHECK_INTERVAL_MS;
+    for (unsigned i = 0; i < vs->local->st->volumes; i++) {
+        start_volume_check(vs, vs->local->st->volume[i]);
     }
 }
 
@@ -230,31 +232,32 @@ uint64_t volumes_next_ms(const struct volumes *vs)
     bool some = false;
     uint64_t next;
 
-    for (unsigned i = 0; i < vs->replica->st->volumes && !some; i++) {
-        some = waits(vs, vs->replica->st->volume[i]) || is_watched(vs, vs->replica->st->volume[i]);
+    for (unsigned i = 0; i < vs->local->st->volumes && !some; i++) {
+        some = waits_for_storage(vs, vs->local->st->volume[i]) ||
+               is_lost_elsewhere(vs, vs->local->st->volume[i]);
     }
-    next = may_look(vs) ? vs->look_ms : NEVER;
-    for (unsigned i = 0; i < vs->replica->st->volumes && vs->time_ms < next; i++) {
-        next = is_timed(vs, vs->replica->st->volume[i]) ? vs->time_ms : next;
+    next = may_check_volumes(vs) ? vs->look_ms : NEVER;
+    for (unsigned i = 0; i < vs->local->st->volumes && vs->time_ms < next; i++) {
+        next = needs_latency_check(vs, vs->local->st->volume[i]) ? vs->time_ms : next;
     }
-    next = vs->stamp_ms < next && to_stamp(vs) != NULL ? vs->stamp_ms : next;
+    next = vs->stamp_ms < next && volume_to_stamp(vs) != NULL ? vs->stamp_ms : next;
     return some && vs->seek_ms < next ? vs->seek_ms : next;
 }
 
-void volumes_doubt(struct volumes *vs, const struct vm *vm)
+void volumes_check_for_vm(struct volumes *vs, const struct vm *vm)
 {
-    for (unsigned i = 0; i < vm->disks && may_look(vs); i++) {
-        const struct volume *v = vm_volume(vs->replica->st, vm->disk[i]);
+    for (unsigned i = 0; i < vm->disks && may_check_volumes(vs); i++) {
+        const struct volume *v = vm_volume(vs->local->st, vm->disk[i]);
 
         if (v != NULL) {
-            begin(vs, v);
-            volume_checks_doubt(vs->checks, v);
+            start_volume_check(vs, v);
+            volume_checks_read_soon(vs->checks, v);
         }
     }
 }
 
 /* Returns true if the inventory lists a paused VM, which may have had an I/O error. */
-static bool has_paused(const struct event *inventory)
+static bool lists_paused_vm(const struct event *inventory)
 {
     for (unsigned i = 0; i < inventory->kvs; i++) {
         if (strcmp(inventory->kv[i].value, obs_key(OBS_PAUSED)) == 0) {
@@ -271,13 +274,13 @@ void volumes_applied(struct volumes *vs, const struct event *e, const struct app
     }
     if ((e->kind == EV_VOLUME_SEEN && e->num != 0) || (e->kind == EV_DEADLINE && e->num == DL_LOSS)) {
         vs->seek_ms = 0;
-    } else if ((e->kind == EV_INVENTORY && e->node == vs->base->cfg.self && has_paused(e)) ||
+    } else if ((e->kind == EV_INVENTORY && e->node == vs->base->cfg.self && lists_paused_vm(e)) ||
                (e->kind == EV_LEVEL && e->num >= IDENTITY_LEVEL)) {
         vs->look_ms = 0;
     }
 }
 
-static bool differs(uint64_t known, uint64_t now, uint64_t least)
+static bool differs_notably(uint64_t known, uint64_t now, uint64_t least)
 {
     uint64_t by = known > now ? known - now : now - known;
 
@@ -286,38 +289,38 @@ static bool differs(uint64_t known, uint64_t now, uint64_t least)
 
 /* Returns true if the free space has changed enough to report. Smaller changes count when the volume is
  * nearly full. */
-static bool room_differs(uint64_t known, uint64_t now, uint64_t size)
+static bool free_space_differs(uint64_t known, uint64_t now, uint64_t size)
 {
     uint64_t low = volume_low_bytes(size);
 
     return (now < low && known >= low) ||
-           differs(known, now, now < low || known < low ? low / 64 : size / 1024);
+           differs_notably(known, now, now < low || known < low ? low / 64 : size / 1024);
 }
 
 /* Returns true if a successful check has something to report. Each node reports its own view of the
  * volume's LUNs (D7). */
-static bool has_news(const struct volumes *vs, const struct volume *v, const struct event *e)
+static bool has_changes_to_report(const struct volumes *vs, const struct volume *v, const struct event *e)
 {
     uint64_t size = event_get_u64(e, "size_bytes", v->size_bytes);
 
-    if (vs->replica->st->level >= 6 && volume_luns_differ(v, vs->base->cfg.self, event_get(e, "luns"))) {
+    if (vs->local->st->level >= 6 && volume_luns_differ(v, vs->base->cfg.self, event_get(e, "luns"))) {
         return true;
     }
     if (v->lost != 0 && (v->written & NODE_BIT(vs->base->cfg.self)) == 0) {
         return true; /* proves that the storage is still writable (D8) */
     }
-    if (identity_is_news(v, e)) {
+    if (identity_changes_state(v, e)) {
         return true;
     }
-    return reports(vs, v) &&
+    return is_reporting_node(vs, v) &&
            ((event_get(e, "latency_ms") != NULL &&
-             order_slow_after(vs->replica->st, v, event_get_u64(e, "latency_ms", 0)) != v->slow) ||
-            differs(v->size_bytes, size, size / 1024) ||
-            room_differs(v->free_bytes, event_get_u64(e, "free_bytes", v->free_bytes), size));
+             order_next_throttle(vs->local->st, v, event_get_u64(e, "latency_ms", 0)) != v->slow) ||
+            differs_notably(v->size_bytes, size, size / 1024) ||
+            free_space_differs(v->free_bytes, event_get_u64(e, "free_bytes", v->free_bytes), size));
 }
 
 /* Reports the result of a check. `why` describes the failure, or is NULL if the volume works. */
-static void tell(struct volumes *vs, struct run *r, const char *why)
+static void report_volume_state(struct volumes *vs, struct run *r, const char *why)
 {
     struct event *e = &r->result;
 
@@ -332,22 +335,23 @@ static void tell(struct volumes *vs, struct run *r, const char *why)
 
 void volumes_done(struct volumes *vs, struct run *r, const struct run_result *res)
 {
-    const struct volume *v = state_volume(vs->replica->st, r->job.subject);
+    const struct volume *v = state_volume(vs->local->st, r->job.subject);
     bool works = !res->timed_out && res->code == 0;
 
-    if (is_here(vs, v) && res->started && !r->cancelled) {
+    if (is_online_here(vs, v) && res->started && !r->cancelled) {
         if (!works && !r->monitor_repeated &&
-            !(res->timed_out && vs->replica->st->level >= 6)) { /* a timeout is not retried */
+            !(res->timed_out && vs->local->st->level >= 6)) { /* a timeout is not retried */
             r->monitor_repeated = true;
-            if (look(vs, r, v) == 0) {
+            if (run_monitor(vs, r, v) == 0) {
                 return;
             }
         }
-        run_keep_output(vs->runs, r, res);
+        run_collect_results(vs->runs, r, res);
         if (!works) {
-            tell(vs, r, res->code == NOT_MOUNTED ? "the volume is no longer mounted" : res->reason);
-        } else if (has_news(vs, v, &r->result)) {
-            tell(vs, r, NULL);
+            report_volume_state(vs, r,
+                                res->code == NOT_MOUNTED ? "the volume is no longer mounted" : res->reason);
+        } else if (has_changes_to_report(vs, v, &r->result)) {
+            report_volume_state(vs, r, NULL);
         }
     }
     run_free(vs->runs, r);

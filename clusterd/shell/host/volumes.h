@@ -17,21 +17,21 @@
 #include "shell/host/volume_check.h"
 #include "shell/consensus/witness.h"
 
-#define VOLUMES_SOUGHT 32 /* maximum number of volumes tracked as missing their storage */
+#define VOLUMES_MISSING_MAX 32 /* maximum number of volumes tracked as missing their storage */
 
 struct volumes {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
     struct witness_link *witness;
     struct outbox *outbox;
     struct volume_checks *checks;
-    uint64_t look_ms;                 /* next regular check of all volumes */
-    uint64_t seek_ms;                 /* next poll for missing storage */
-    uint64_t stamp_ms;                /* next liveness stamp on one volume, while a node is absent */
-    uint64_t time_ms;                 /* next latency check of volumes that VMs are booting from */
-    uint64_t missing[VOLUMES_SOUGHT]; /* name hashes of volumes with missing storage; 0 is a free slot */
+    uint64_t look_ms;                      /* next regular check of all volumes */
+    uint64_t seek_ms;                      /* next poll for missing storage */
+    uint64_t stamp_ms;                     /* next liveness stamp on one volume, while a node is absent */
+    uint64_t time_ms;                      /* next latency check of volumes that VMs are booting from */
+    uint64_t missing[VOLUMES_MISSING_MAX]; /* name hashes of volumes with missing storage; 0 is a free slot */
 };
 
 void volumes_consider(struct volumes *vs);
@@ -39,8 +39,8 @@ uint64_t volumes_next_ms(const struct volumes *vs);
 /* Handles an applied entry. A volume that another node has lost is checked here immediately (D8). */
 void volumes_applied(struct volumes *vs, const struct event *e, const struct applied *a);
 /* Checks the VM's volumes immediately, after the VM failed to start here or had an I/O error. */
-void volumes_doubt(struct volumes *vs, const struct vm *vm);
+void volumes_check_for_vm(struct volumes *vs, const struct vm *vm);
 void volumes_done(struct volumes *vs, struct run *r, const struct run_result *res);
-void volumes_sought(struct volumes *vs, struct run *r, const struct run_result *res);
+void volumes_poll_done(struct volumes *vs, struct run *r, const struct run_result *res);
 
 #endif

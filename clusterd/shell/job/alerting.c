@@ -35,9 +35,9 @@ static void put_resource(struct params *param, const struct notice *n)
     params_put(param, "CRM_alert_status", "%d", n->good ? 0 : 4);
 }
 
-static void put_pacemaker(struct jobs *js, struct params *param, const struct notice *n)
+static void put_pacemaker_vars(struct jobs *js, struct params *param, const struct notice *n)
 {
-    const struct node *node = state_node_by_name(js->replica->st, n->node);
+    const struct node *node = state_node_by_name(js->local->st, n->node);
     const char *kind = "attribute", *desc = n->text;
 
     if ((n->classes & ALERT_NODE) != 0) {
@@ -64,7 +64,7 @@ static void put_pacemaker(struct jobs *js, struct params *param, const struct no
 
 static void put_notice(struct jobs *js, struct params *param, const struct alert *al, const struct notice *n)
 {
-    bool volume = (n->classes & ALERT_VOLUME) != 0, vm = state_vm(js->replica->st, n->subject) != NULL;
+    bool volume = (n->classes & ALERT_VOLUME) != 0, vm = state_vm(js->local->st, n->subject) != NULL;
 
     params_put(param, "CLUSTERD_CLUSTER", "%s", js->base->cfg.cluster);
     params_put(param, "CLUSTERD_ALERT", "%s", al->name);
@@ -79,10 +79,10 @@ static void put_notice(struct jobs *js, struct params *param, const struct alert
     params_put(param, "CLUSTERD_VM", "%s", vm && !volume ? n->subject : "");
     params_put(param, "CLUSTERD_VOLUME", "%s", volume ? n->subject : "");
     params_put(param, "CLUSTERD_TEXT", "%s", n->text);
-    params_put(param, "CLUSTERD_WHY", "%s", why_plain(n->why));
+    params_put(param, "CLUSTERD_WHY", "%s", why_without_rule(n->why));
     params_put(param, "CLUSTERD_MISSED", "%u", al->missed);
     put_time(param, n->time_ms);
-    put_pacemaker(js, param, n);
+    put_pacemaker_vars(js, param, n);
     if (al->recipient[0] != '\0') {
         params_put(param, "CRM_alert_recipient", "%s", al->recipient);
         params_put(param, "CLUSTERD_RECIPIENT", "%s", al->recipient);
@@ -93,8 +93,8 @@ static void put_notice(struct jobs *js, struct params *param, const struct alert
 
 int alerting_run(struct jobs *js, struct run *r)
 {
-    const struct alert *al = state_alert(js->replica->st, r->job.subject);
-    const struct notice *n = al != NULL ? alert_next(js->replica->st, al) : NULL;
+    const struct alert *al = state_alert(js->local->st, r->job.subject);
+    const struct notice *n = al != NULL ? alert_next_notice(js->local->st, al) : NULL;
     struct run_spec spec = {.agent = "alert", .action = "alert", .timeout_ms = r->job.timeout_ms};
     struct params param = {0};
     struct notice masked;

@@ -2,7 +2,7 @@
  * alerting.h - runs the job that delivers a notification through an alert's program (core/alert/alert.h).
  *
  * The program gets environment variables: CLUSTERD_*, and CRM_alert_* for Pacemaker's alert agents. The
- * runner also passes the CLUSTERD_* values as a JSON object (adapters/runner/telling.h).
+ * runner also passes the CLUSTERD_* values as a JSON object (adapters/runner/alert_input.h).
  */
 #ifndef CLUSTERD_SHELL_ALERTING_H
 #define CLUSTERD_SHELL_ALERTING_H

@@ -5,7 +5,7 @@
 
 bool cancel_interrupts(const struct jobs *js, const struct run *r)
 {
-    const struct state *s = js->replica->st;
+    const struct state *s = js->local->st;
     const struct op *o = state_op(s, r->job.op);
 
     if (o == NULL || !o->cancel || r->clears_up) {
@@ -19,10 +19,10 @@ bool cancel_interrupts(const struct jobs *js, const struct run *r)
 
 /* Stopping the preload is safe because the saved state is committed, so the VM can be restored from its
  * file (S7). Otherwise every later agent for the VM on this node would queue behind the preload. */
-bool cancel_ends_receiving(const struct jobs *js, const struct run *r)
+bool cancel_stops_preload(const struct jobs *js, const struct run *r)
 {
-    const struct vm *vm = state_vm(js->replica->st, r->job.subject);
-    const struct op *o = state_op(js->replica->st, r->job.op);
+    const struct vm *vm = state_vm(js->local->st, r->job.subject);
+    const struct op *o = state_op(js->local->st, r->job.op);
 
     return vm != NULL && vm->saved.tag == r->job.id && (o == NULL || o->cancel || o->state >= OPS_DONE);
 }

@@ -8,6 +8,6 @@
 bool cancel_interrupts(const struct jobs *js, const struct run *r);
 /* Returns true if the run is preloading a VM's memory, the save has completed, and the operation no longer
  * needs the preload. */
-bool cancel_ends_receiving(const struct jobs *js, const struct run *r);
+bool cancel_stops_preload(const struct jobs *js, const struct run *r);
 
 #endif

@@ -7,7 +7,7 @@
 #define AGENTS_EACH 2   /* one for "off", one for "status" (fencing.c) */
 
 /* Returns two heartbeat intervals, which clusterd.conf may have lengthened. */
-static uint64_t quiet_after_ms(const struct doubt *d)
+static uint64_t quiet_after_ms(const struct fence_prestart *d)
 {
     uint64_t two = 2 * (uint64_t)d->base->cfg.heartbeat_ms;
 
@@ -15,7 +15,7 @@ static uint64_t quiet_after_ms(const struct doubt *d)
 }
 
 /* Returns true if no messages arrive, not even this node's own, although a term is open. */
-static bool is_quiet(struct doubt *d)
+static bool cluster_is_silent(struct fence_prestart *d)
 {
     uint64_t now = d->base->now;
 
@@ -24,13 +24,13 @@ static bool is_quiet(struct doubt *d)
         return false;
     }
     d->quiet_ms = d->quiet_ms != 0 ? d->quiet_ms : now;
-    return now >= d->quiet_ms + PROOF_MS && (d->about != 0 || replica_is_led(d->replica));
+    return now >= d->quiet_ms + PROOF_MS && (d->about != 0 || local_state_has_coordinator(d->local));
 }
 
 /* Returns the nodes that may have failed and would then be fenced. */
-static node_set in_doubt(const struct doubt *d, bool quiet)
+static node_set suspected_nodes(const struct fence_prestart *d, bool quiet)
 {
-    const struct state *s = d->replica->st;
+    const struct state *s = d->local->st;
     node_set found = 0;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
@@ -48,9 +48,9 @@ static node_set in_doubt(const struct doubt *d, bool quiet)
 
 /* Returns true if this node would run the fencing: it is the coordinator, or the likely successor of a
  * suspected coordinator (the lowest node ID, A3). */
-static bool may_fence(const struct doubt *d, node_set doubted)
+static bool would_run_fencing(const struct fence_prestart *d, node_set doubted)
 {
-    uint32_t first = d->replica->coordinator;
+    uint32_t first = d->local->coordinator;
     node_set others;
 
     if (first == 0 || first == d->base->cfg.self) {
@@ -60,13 +60,13 @@ static bool may_fence(const struct doubt *d, node_set doubted)
     return (doubted & NODE_BIT(first)) != 0 && (others & -others) == NODE_BIT(d->base->cfg.self);
 }
 
-static void prepare(const struct doubt *d, node_set nodes)
+static void prestart_agents(const struct fence_prestart *d, node_set nodes)
 {
     const struct runner_port *run = &d->base->p.run;
 
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct fence_device *f =
-            (nodes & NODE_BIT(id)) != 0 ? fence_device_after(d->replica->st, id, 0) : NULL;
+            (nodes & NODE_BIT(id)) != 0 ? fence_device_after(d->local->st, id, 0) : NULL;
 
         if (f != NULL) {
             run->prepare(run->ctx, f->agent, AGENTS_EACH);
@@ -74,10 +74,10 @@ static void prepare(const struct doubt *d, node_set nodes)
     }
 }
 
-void doubt_consider(struct doubt *d)
+void fence_prestart_consider(struct fence_prestart *d)
 {
-    const struct state *s = d->replica->st;
-    node_set now = in_doubt(d, is_quiet(d));
+    const struct state *s = d->local->st;
+    node_set now = suspected_nodes(d, cluster_is_silent(d));
 
     if (s->disarm.index != 0 || d->base->leaving) { /* no fencing while disarmed (N4) */
         if (d->about != 0) {
@@ -85,7 +85,7 @@ void doubt_consider(struct doubt *d)
         }
         now = 0;
     }
-    if (now != 0 && (replica_self(d->replica) == NULL || !may_fence(d, now))) {
+    if (now != 0 && (local_state_self(d->local) == NULL || !would_run_fencing(d, now))) {
         now = 0;
     }
     if ((now & ~d->about) != 0) {
@@ -93,11 +93,11 @@ void doubt_consider(struct doubt *d)
                  d->quiet_ms != 0 ? "this node is receiving no heartbeats from any node"
                                   : "a node may have failed");
     }
-    prepare(d, now & ~d->about);
+    prestart_agents(d, now & ~d->about);
     d->about = now;
 }
 
-uint64_t doubt_next_ms(const struct doubt *d)
+uint64_t fence_prestart_next_ms(const struct fence_prestart *d)
 {
     uint64_t next = d->quiet_ms != 0 ? d->quiet_ms + PROOF_MS : d->presence->word_ms + quiet_after_ms(d);
 

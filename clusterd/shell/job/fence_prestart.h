@@ -11,15 +11,15 @@
 
 #include "shell/base/presence.h"
 
-struct doubt {
+struct fence_prestart {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct presence *presence;
     node_set about;    /* the nodes for which agents were started */
     uint64_t quiet_ms; /* since when no messages have arrived, or 0 */
 };
 
-void doubt_consider(struct doubt *d);
-uint64_t doubt_next_ms(const struct doubt *d);
+void fence_prestart_consider(struct fence_prestart *d);
+uint64_t fence_prestart_next_ms(const struct fence_prestart *d);
 
 #endif

@@ -14,13 +14,13 @@
 
 static bool may_probe(const struct jobs *js)
 {
-    return js->replica->st->level >= FENCE_VERIFY_LEVEL && !js->base->leaving && js->presence->quorate &&
-           journal_is_open(js->replica->j) && replica_self(js->replica) != NULL;
+    return js->local->st->level >= FENCE_VERIFY_LEVEL && !js->base->leaving && js->presence->quorate &&
+           journal_is_open(js->local->j) && local_state_self(js->local) != NULL;
 }
 
 /* Returns true if a fence, confirmation or test job needs the device. Such a job must not queue behind a
  * hung query. */
-static bool is_needed(const struct state *s, const struct fence_device *f)
+static bool job_needs_device(const struct state *s, const struct fence_device *f)
 {
     for (unsigned i = 0; i < s->jobs; i++) {
         const struct job *j = &s->job[i];
@@ -35,9 +35,9 @@ static bool is_needed(const struct state *s, const struct fence_device *f)
 
 /* Returns the running nodes for which a query could verify the device. A disk fencing key is verified when
  * it is registered instead (D7). */
-static node_set missing_of(const struct jobs *js, const struct fence_device *f)
+static node_set unverified_nodes(const struct jobs *js, const struct fence_device *f)
 {
-    const struct state *s = js->replica->st;
+    const struct state *s = js->local->st;
     node_set open = f != NULL ? f->nodes & ~f->verified & js->presence->group : 0;
 
     return open == 0 || fence_has_keys(s, f) || fence_is_message(f->agent) ? 0 : open & fence_nodes_up(s);
@@ -45,10 +45,10 @@ static node_set missing_of(const struct jobs *js, const struct fence_device *f)
 
 /* Returns the node that queries the device about `target` in this round. It avoids the target, because
  * many hosts cannot reach their own BMC. */
-static uint32_t whose_turn(const struct jobs *js, const struct fence_device *f, uint32_t target,
-                           unsigned round)
+static uint32_t querying_node(const struct jobs *js, const struct fence_device *f, uint32_t target,
+                              unsigned round)
 {
-    node_set able = fence_nodes_up(js->replica->st) & js->presence->group & ~NODE_BIT(target);
+    node_set able = fence_nodes_up(js->local->st) & js->presence->group & ~NODE_BIT(target);
 
     if (able == 0) {
         return target;
@@ -66,7 +66,7 @@ static void begin_round(const struct jobs *js, struct fence_pending *p, const st
     bool idle = p->todo == 0; /* finish the last round first, or a hung plug would starve the others */
 
     for (uint32_t id = 1; id <= NODES_MAX && idle; id++) {
-        if ((p->missing & NODE_BIT(id)) != 0 && whose_turn(js, f, id, p->rounds) == js->base->cfg.self) {
+        if ((p->missing & NODE_BIT(id)) != 0 && querying_node(js, f, id, p->rounds) == js->base->cfg.self) {
             p->todo |= NODE_BIT(id);
         }
     }
@@ -74,7 +74,7 @@ static void begin_round(const struct jobs *js, struct fence_pending *p, const st
     p->next_ms = js->base->now + (pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS);
 }
 
-static bool is_running(const struct jobs *js, const char *device)
+static bool query_is_running(const struct jobs *js, const char *device)
 {
     for (const struct run *r = js->runs->first; r != NULL; r = r->next) {
         if (r->purpose == RUN_FENCE_PROBE && strcmp(r->device, device) == 0) {
@@ -92,8 +92,8 @@ static void query_next(struct jobs *js, struct fence_pending *p)
         return;
     }
     r->job.to = (uint32_t)__builtin_ctzll(p->todo) + 1;
-    r->job.timeout_ms = js->replica->st->opt.fence_timeout_ms;
-    r->index = js->replica->applied;
+    r->job.timeout_ms = js->local->st->opt.fence_timeout_ms;
+    r->index = js->local->applied;
     text_copy(r->device, sizeof r->device, p->name);
     p->todo &= p->todo - 1;
     if (fencing_run(js, r, "status") != 0) {
@@ -102,7 +102,7 @@ static void query_next(struct jobs *js, struct fence_pending *p)
 }
 
 /* Finds or creates the device's schedule. If memory runs out, fails the shell and returns NULL. */
-static struct fence_pending *pending_of(struct fence_probe *fp, const struct fence_device *f)
+static struct fence_pending *get_schedule(struct fence_probe *fp, const struct fence_device *f)
 {
     struct fence_pending *p = fp->first;
 
@@ -125,8 +125,8 @@ static struct fence_pending *pending_of(struct fence_probe *fp, const struct fen
 static void probe_device(struct fence_probe *fp, const struct fence_device *f)
 {
     struct jobs *js = fp->jobs;
-    node_set missing = missing_of(js, f);
-    struct fence_pending *p = missing != 0 ? pending_of(fp, f) : NULL;
+    node_set missing = unverified_nodes(js, f);
+    struct fence_pending *p = missing != 0 ? get_schedule(fp, f) : NULL;
 
     if (p == NULL) {
         return;
@@ -141,7 +141,7 @@ static void probe_device(struct fence_probe *fp, const struct fence_device *f)
     if (js->base->now >= p->next_ms) {
         begin_round(js, p, f);
     }
-    if (p->todo != 0 && !is_needed(js->replica->st, f) && !is_running(js, f->name)) {
+    if (p->todo != 0 && !job_needs_device(js->local->st, f) && !query_is_running(js, f->name)) {
         query_next(js, p);
     }
 }
@@ -152,7 +152,7 @@ static void drop_pending(struct fence_probe *fp, bool all)
     for (struct fence_pending **at = &fp->first; *at != NULL;) {
         struct fence_pending *p = *at;
 
-        if (all || missing_of(fp->jobs, state_fence(fp->jobs->replica->st, p->name)) == 0) {
+        if (all || unverified_nodes(fp->jobs, state_fence(fp->jobs->local->st, p->name)) == 0) {
             *at = p->next;
             free(p);
         } else {
@@ -163,7 +163,7 @@ static void drop_pending(struct fence_probe *fp, bool all)
 
 static void cancel_queries(struct jobs *js, bool all)
 {
-    const struct state *s = js->replica->st;
+    const struct state *s = js->local->st;
 
     for (struct run *r = js->runs->first; r != NULL; r = r->next) {
         const struct fence_device *f;
@@ -172,19 +172,19 @@ static void cancel_queries(struct jobs *js, bool all)
             continue;
         }
         f = state_fence(s, r->device);
-        if (all || f == NULL || f->added > r->index || is_needed(s, f)) {
+        if (all || f == NULL || f->added > r->index || job_needs_device(s, f)) {
             run_cancel(js->runs, r);
         }
     }
 }
 
-static void refute(struct jobs *js, const struct fence_device *f)
+static void refute_off_report(struct jobs *js, const struct fence_device *f)
 {
     struct event e;
 
     event_init(&e, EV_FENCE_REFUTED);
     e.node = js->base->cfg.self;
-    e.index = js->replica->applied;
+    e.index = js->local->applied;
     text_copy(e.subject, sizeof e.subject, f->name);
     if (propose(js->proposals, &e, 0) != 0) {
         base_fail(js->base,
@@ -198,7 +198,7 @@ static void refute(struct jobs *js, const struct fence_device *f)
 void fence_probe_consider(struct fence_probe *fp)
 {
     struct jobs *js = fp->jobs;
-    const struct state *s = js->replica->st;
+    const struct state *s = js->local->st;
     bool may = may_probe(js);
 
     cancel_queries(js, !may);
@@ -206,7 +206,7 @@ void fence_probe_consider(struct fence_probe *fp)
     for (unsigned i = 0; i < s->fences && may; i++) {
         if ((s->fence[i]->said_off & NODE_BIT(js->base->cfg.self)) != 0 &&
             !proposal_waits(js->proposals, EV_FENCE_REFUTED)) {
-            refute(js, s->fence[i]);
+            refute_off_report(js, s->fence[i]);
         }
         probe_device(fp, s->fence[i]);
     }
@@ -222,7 +222,7 @@ uint64_t fence_probe_next_ms(const struct fence_probe *fp)
     return next;
 }
 
-static bool is_news(const struct fence_device *f, uint32_t node, uint64_t answer)
+static bool answer_changes_state(const struct fence_device *f, uint32_t node, uint64_t answer)
 {
     if (answer == FENCE_SAYS_OFF) {
         return ((f->said_off | f->refuted | f->cut) & NODE_BIT(node)) == 0;
@@ -233,7 +233,7 @@ static bool is_news(const struct fence_device *f, uint32_t node, uint64_t answer
 void fence_probe_done(struct fence_probe *fp, struct run *r, const struct run_result *res)
 {
     struct jobs *js = fp->jobs;
-    const struct fence_device *f = state_fence(js->replica->st, r->device);
+    const struct fence_device *f = state_fence(js->local->st, r->device);
     bool ended = res->started && !res->timed_out;
     struct event e;
 
@@ -241,10 +241,11 @@ void fence_probe_done(struct fence_probe *fp, struct run *r, const struct run_re
     e.node = js->base->cfg.self;
     e.to = r->job.to;
     e.index = r->index;
-    e.num = ended && res->code == 0 ? FENCE_SAYS_ON : ended && fencing_says_off(res) ? FENCE_SAYS_OFF : 1;
+    e.num = ended && res->code == 0 ? FENCE_SAYS_ON : ended && fencing_reports_off(res) ? FENCE_SAYS_OFF : 1;
     text_copy(e.subject, sizeof e.subject, r->device);
-    if (!r->cancelled && (missing_of(js, f) & NODE_BIT(e.to)) != 0 && is_news(f, e.to, e.num) &&
-        ((e.num == 1 && event_set_text(&e, fencing_why_unread(res)) != 0) ||
+    if (!r->cancelled && (unverified_nodes(js, f) & NODE_BIT(e.to)) != 0 &&
+        answer_changes_state(f, e.to, e.num) &&
+        ((e.num == 1 && event_set_text(&e, fencing_status_error(res)) != 0) ||
          propose(js->proposals, &e, 0) != 0)) {
         base_fail(js->base, "cannot report the status of fence device '%s' to the cluster", r->device);
     }

@@ -13,9 +13,9 @@
  * Adds the target's reservation key for fence_scsi, unless one is configured (D7). The agent's own keys
  * are unsuitable: a hash of the node's name may collide, and the position in corosync's list can change.
  */
-static bool put_key(struct jobs *js, const struct fence_device *f, uint32_t target, struct params *param)
+static bool put_scsi_key(struct jobs *js, const struct fence_device *f, uint32_t target, struct params *param)
 {
-    const char *name = replica_node_name(js->replica, target);
+    const char *name = local_state_node_name(js->local, target);
 
     if (strcmp(f->agent, "fence_scsi") != 0 ||
         fence_own(f->param, f->params, "key", strlen("key"), name) != NULL) {
@@ -68,7 +68,7 @@ static void put_power_wait(const struct fence_device *f, const char *target, str
 
 int fencing_run(struct jobs *js, struct run *r, const char *action)
 {
-    const struct fence_device *f = state_fence(js->replica->st, r->device);
+    const struct fence_device *f = state_fence(js->local->st, r->device);
     struct run_spec spec = {.fence = true, .action = action, .timeout_ms = r->job.timeout_ms};
     struct params param = {0};
     uint32_t target;
@@ -80,12 +80,12 @@ int fencing_run(struct jobs *js, struct run *r, const char *action)
         return RC_USAGE; /* never trusted, at any feature level (N5) */
     }
     target = r->purpose == RUN_OWN_KEY ? js->base->cfg.self : r->job.to;
-    if (!put_fence_params(f, replica_node_name(js->replica, target), &param) &&
-        !put_key(js, f, target, &param)) {
+    if (!put_fence_params(f, local_state_node_name(js->local, target), &param) &&
+        !put_scsi_key(js, f, target, &param)) {
         params_fini(&param);
         return RC_REFUSED;
     }
-    put_power_wait(f, replica_node_name(js->replica, target), &param);
+    put_power_wait(f, local_state_node_name(js->local, target), &param);
     spec.agent = f->agent;
     spec.serial = f->name;
     spec.goes_on = r->job.kind == JOB_FENCE && strcmp(action, "status") == 0;
@@ -94,9 +94,9 @@ int fencing_run(struct jobs *js, struct run *r, const char *action)
 
 int fencing_off(struct jobs *js, struct run *r)
 {
-    const struct fence_device *f = state_fence(js->replica->st, r->device);
+    const struct fence_device *f = state_fence(js->local->st, r->device);
 
-    if (f != NULL && fence_has_keys(js->replica->st, f)) {
+    if (f != NULL && fence_has_keys(js->local->st, f)) {
         r->purpose = RUN_OWN_KEY;
         return fencing_run(js, r, "status");
     }
@@ -116,8 +116,8 @@ void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_resul
         }
         return;
     }
-    if (res->started && !res->timed_out && fencing_says_off(res)) {
-        base_put(js->base, &r->result, "keys", "lost");
+    if (res->started && !res->timed_out && fencing_reports_off(res)) {
+        base_event_put(js->base, &r->result, "keys", "lost");
         fencing_failed(js, r,
                        "this node's SCSI reservation key is no longer registered on the disks, so disk "
                        "fencing has no effect; all nodes will register their keys again (D7)");
@@ -125,7 +125,7 @@ void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_resul
     }
     snprintf(why, sizeof why,
              "cannot check whether this node's SCSI reservation key is registered on the disks: %.290s (D7)",
-             fencing_why_unread(res));
+             fencing_status_error(res));
     fencing_failed(js, r, why);
 }
 
@@ -134,13 +134,13 @@ void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_resul
  * announce that it is idle while an agent runs, so it leaves the fencing to other nodes (N2). */
 void fencing_cancel(struct jobs *js, struct run *r)
 {
-    const struct node *to = state_node(js->replica->st, r->job.to);
+    const struct node *to = state_node(js->local->st, r->job.to);
     bool over = to == NULL || to->loss != r->job.loss;
     bool leaves = js->base->leaving && js->base->now + LEAVE_MS / 2 >= js->base->leave_ms;
 
     if (!r->cancelled && (over || leaves)) {
         base_log(js->base, LOG_L_NOTICE, "cancelling the fencing of node '%s': %s",
-                 replica_node_name(js->replica, r->job.to),
+                 local_state_node_name(js->local, r->job.to),
                  over ? "the node has rejoined or is known to be down" : "clusterd is stopping on this node");
         run_cancel(js->runs, r);
     }
@@ -150,7 +150,7 @@ void fencing_cancel(struct jobs *js, struct run *r)
  * Exit status 2 means "off", but a shell also exits with 2 for a broken script, and Python for a missing
  * one. The output must therefore confirm it, as standard fence agents do ("Status: OFF").
  */
-bool fencing_says_off(const struct run_result *res)
+bool fencing_reports_off(const struct run_result *res)
 {
     const char *at = res->output, *line;
     size_t len;
@@ -164,7 +164,7 @@ bool fencing_says_off(const struct run_result *res)
     return false;
 }
 
-const char *fencing_why_unread(const struct run_result *res)
+const char *fencing_status_error(const struct run_result *res)
 {
     return res->reason[0] == '\0' && res->code == 2
                ? "the fence agent exited with status 2 (powered off), but its output does not confirm this: "
@@ -187,7 +187,7 @@ void fencing_failed(struct jobs *js, struct run *r, const char *why)
  */
 static void next_device(struct jobs *js, struct run *r)
 {
-    const struct state *st = js->replica->st;
+    const struct state *st = js->local->st;
     const struct fence_device *f = state_fence(st, r->device), *next;
     const struct job *job = state_job(st, r->job.id);
     uint32_t node = r->job.to;
@@ -227,7 +227,7 @@ static void next_device(struct jobs *js, struct run *r)
  */
 static void repeat_off(struct jobs *js, struct run *r)
 {
-    const struct job *job = state_job(js->replica->st, r->job.id);
+    const struct job *job = state_job(js->local->st, r->job.id);
     char why[TEXT_SIZE];
 
     if (!r->off_repeated && job != NULL && !job->orphan &&
@@ -248,7 +248,7 @@ void fencing_status_done(struct jobs *js, struct run *r, const struct run_result
 {
     char reason[TEXT_SIZE];
 
-    if (res->started && !res->timed_out && fencing_says_off(res)) {
+    if (res->started && !res->timed_out && fencing_reports_off(res)) {
         if (r->code == 0) {
             next_device(js, r);
         } else {
@@ -263,6 +263,6 @@ void fencing_status_done(struct jobs *js, struct run *r, const struct run_result
     snprintf(reason, sizeof reason, "the power-off command succeeded, but the status check %s: %.180s",
              res->started && !res->timed_out && res->code == 0 ? "reports that the node is still on"
                                                                : "failed",
-             fencing_why_unread(res));
+             fencing_status_error(res));
     fencing_failed(js, r, reason);
 }

@@ -20,8 +20,8 @@ void fencing_own_key_done(struct jobs *js, struct run *r, const struct run_resul
 /* Cancels the run if its node loss is resolved, or this daemon is shutting down. */
 void fencing_cancel(struct jobs *js, struct run *r);
 /* Returns true if a status query reported that the node is off. */
-bool fencing_says_off(const struct run_result *res);
-const char *fencing_why_unread(const struct run_result *res);
+bool fencing_reports_off(const struct run_result *res);
+const char *fencing_status_error(const struct run_result *res);
 /* Finishes the fence job as failed. */
 void fencing_failed(struct jobs *js, struct run *r, const char *why);
 void fencing_status_done(struct jobs *js, struct run *r, const struct run_result *res);

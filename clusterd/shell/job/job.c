@@ -12,7 +12,7 @@ bool job_is_launch(enum job_kind k)
 
 /* A launch requires that the VM exists nowhere. If it did nothing, reporting the VM as absent releases its
  * claim, so that another node can be tried (C1). */
-enum obs_state job_untouched(const struct job *j)
+enum obs_state job_obs_if_not_started(const struct job *j)
 {
     /* A QEMU that preloaded the VM's memory may still exist (C6). */
     return job_is_launch(j->kind) && (j->flags & EVF_WARM) == 0 ? OBS_ABSENT : OBS_UNKNOWN;
@@ -30,12 +30,12 @@ const char *job_why_not_started(int rc)
 
 /* Starts flushing the VM's writes from this host's page cache before the result is reported (C4). Returns
  * false if no flush was started. */
-static bool sync_first(struct jobs *js, struct run *r, uint64_t num, const char *reason)
+static bool start_flush_before_result(struct jobs *js, struct run *r, uint64_t num, const char *reason)
 {
     const struct vm *vm =
-        job_row(r->job.kind)->subject == OF_VM ? state_vm(js->replica->st, r->job.subject) : NULL;
+        job_row(r->job.kind)->subject == OF_VM ? state_vm(js->local->st, r->job.subject) : NULL;
 
-    if (vm == NULL || !writes_are_left(js->inventory->writes, vm)) {
+    if (vm == NULL || !writes_are_unflushed(js->inventory->writes, vm)) {
         return false;
     }
     r->purpose = RUN_LAST_SYNC;
@@ -53,7 +53,7 @@ void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs
     bool moved = r->job.kind == JOB_MIGRATE && num == 0;
 
     if (obs == OBS_ABSENT && r->purpose != RUN_LAST_SYNC && !moved) {
-        if (sync_first(js, r, num, reason)) {
+        if (start_flush_before_result(js, r, num, reason)) {
             return;
         }
         obs = r->purpose == RUN_LAST_SYNC ? OBS_UNKNOWN : obs; /* the flush could not be started */
@@ -68,14 +68,14 @@ void job_finish(struct jobs *js, struct run *r, uint64_t num, enum obs_state obs
     e->obs = obs;
     snprintf(e->subject, sizeof e->subject, "%s", r->job.subject);
     if (num == 0 && (r->job.kind == JOB_SAVE || (r->job.kind == JOB_MIGRATE && obs == OBS_ABSENT))) {
-        base_put(js->base, e, "memory", "%s", r->job.kind == JOB_SAVE ? "saved" : "arrived");
+        base_event_put(js->base, e, "memory", "%s", r->job.kind == JOB_SAVE ? "saved" : "arrived");
     }
     if (r->told && (r->job.kind == JOB_MIRROR || r->job.kind == JOB_SETTLE ||
                     (r->job.flags & EVF_FOLLOWS) != 0)) { /* report which disk files are in use (D2) */
         char hash[33];
 
         hash_hex(r->xml_hash, hash);
-        base_put(js->base, e, "definition", "%s", hash);
+        base_event_put(js->base, e, "definition", "%s", hash);
     }
     if (event_set_text(e, reason) != 0 || propose(js->proposals, e, 0) != 0) {
         base_fail(js->base, "cannot report the result of action %llu to the cluster",

@@ -65,7 +65,7 @@ static void put_options(struct vm_call *c)
 
 /* Passes the checksum of the VM's host-local files, so that the agent can check that they are unchanged
  * (D1). */
-static void put_files(struct vm_call *c)
+static void put_host_files_checksum(struct vm_call *c)
 {
     if (c->st->level >= event_level(EV_VM_HOST)) {
         params_put(&c->param, VM_PARAM(files), "%llu",
@@ -75,11 +75,11 @@ static void put_files(struct vm_call *c)
 
 /* Returns true if the node's locks on the VM's disks are stale (C7). A node that left cleanly may still be
  * powered on. */
-static bool is_off(const struct state *s, const struct vm *vm, const struct node *n)
+static bool node_locks_are_stale(const struct state *s, const struct vm *vm, const struct node *n)
 {
     return n->state == NODE_OFFLINE
                ? n->fenced || n->error[0] != '\0'
-               : n->state == NODE_UNCLEAN && vm_is_cut_off(s, vm, n->id); /* disk fencing (D7) */
+               : n->state == NODE_UNCLEAN && vm_is_disk_fenced(s, vm, n->id); /* disk fencing (D7) */
 }
 
 /* Lists the nodes whose locks the agent may ignore, because a file server can keep a lost host's locks for
@@ -92,7 +92,7 @@ static void put_nodes_off(struct vm_call *c)
     for (uint32_t id = 1; id <= NODES_MAX; id++) {
         const struct node *n = state_node(c->st, id);
 
-        if (n != NULL && is_off(c->st, c->vm, n)) {
+        if (n != NULL && node_locks_are_stale(c->st, c->vm, n)) {
             len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len > 0 ? " " : "", n->name);
         }
     }
@@ -103,7 +103,7 @@ static void put_nodes_off(struct vm_call *c)
 
 static void put_start(struct vm_call *c)
 {
-    put_files(c);
+    put_host_files_checksum(c);
     if (c->vm->cpu_model[0] != '\0') {
         char flags[CPU_FLAGS_SIZE];
 
@@ -126,9 +126,9 @@ static void put_stop(struct vm_call *c)
 
 /* If the VM moves to another site with its memory, its last writes must arrive there before its QEMU exits
  * (H1). */
-static void put_last_cycle(struct vm_call *c)
+static void put_final_replication(struct vm_call *c)
 {
-    if (vm_goes_to_site(c->vm)) {
+    if (vm_is_failing_over(c->vm)) {
         params_put(&c->param, VM_PARAM(last_cycle), "%s/.clusterd/replica/%s",
                    vm_scratch_path(c->st, c->vm, c->js->base->cfg.self), c->vm->uuid);
     }
@@ -138,9 +138,10 @@ static void put_save(struct vm_call *c)
 {
     params_put(&c->param, VM_PARAM(state_file), "%s", c->vm->saved.path);
     params_put(&c->param, VM_PARAM(tag), "%llu", (unsigned long long)c->r->job.id);
-    params_put(&c->param, VM_PARAM(warm), "%d", has_flag(c, EVF_WARM) || vm_goes_live(c->st, c->vm));
+    params_put(&c->param, VM_PARAM(warm), "%d",
+               has_flag(c, EVF_WARM) || vm_is_failing_over_live(c->st, c->vm));
     params_put(&c->param, VM_PARAM(again), "%d", c->r->save_taken_over);
-    put_last_cycle(c);
+    put_final_replication(c);
 }
 
 /* Returns the tag of the saved state to restore (S7). If the save's result never arrived, the tag is the
@@ -195,7 +196,7 @@ static void put_resume(struct vm_call *c)
 /* ---- live migration ---- */
 
 /* Passes the configured migration_uri, or else the target's corosync addresses. */
-static void put_way(struct vm_call *c)
+static void put_migration_route(struct vm_call *c)
 {
     const struct node *n = state_node(c->st, c->r->job.to);
     const char *uri = c->js->base->cfg.migration_uri;
@@ -221,12 +222,12 @@ static void put_method(struct vm_call *c)
 
 /* Lists the networks that the migration may use, with their bandwidth shares. Returns false if the list is
  * empty or the agent already has it. */
-static bool list_ways(const struct state *st, struct run *r, char out[WAYS_SIZE])
+static bool list_migration_networks(const struct state *st, struct run *r, char out[WAYS_SIZE])
 {
     const struct job *current = state_job(st, r->job.id); /* the job's network can change */
     struct hash now;
 
-    network_list_ways(st, current != NULL ? current : &r->job, out, WAYS_SIZE);
+    network_format_candidates(st, current != NULL ? current : &r->job, out, WAYS_SIZE);
     now = hash_bytes((struct hash){0, 0}, out, strlen(out));
     if (out[0] == '\0' || memcmp(&now, &r->ways, sizeof now) == 0) {
         return false;
@@ -237,10 +238,10 @@ static bool list_ways(const struct state *st, struct run *r, char out[WAYS_SIZE]
 
 static void put_networks(struct vm_call *c)
 {
-    unsigned own = network_own_limit(c->st, &c->r->job);
+    unsigned own = network_op_limit(c->st, &c->r->job);
     char ways[WAYS_SIZE];
 
-    if (list_ways(c->st, c->r, ways)) {
+    if (list_migration_networks(c->st, c->r, ways)) {
         params_put(&c->param, VM_PARAM(migration_networks), "%s", ways);
     }
     if (own != 0) {
@@ -249,21 +250,21 @@ static void put_networks(struct vm_call *c)
     c->spec.is_told = true;
 }
 
-void jobs_share_networks(struct jobs *js)
+void jobs_update_bandwidth(struct jobs *js)
 {
     const struct runner_port *runner = &js->base->p.run;
     char ways[WAYS_SIZE];
 
     for (struct run *r = js->runs->first; r != NULL; r = r->next) {
         if (r->purpose == RUN_JOB && r->job.kind == JOB_MIGRATE && !r->cancelled && runner->tell != NULL &&
-            state_job(js->replica->st, r->job.id) != NULL && list_ways(js->replica->st, r, ways)) {
+            state_job(js->local->st, r->job.id) != NULL && list_migration_networks(js->local->st, r, ways)) {
             runner->tell(runner->ctx, r->id, ways);
         }
     }
 }
 
 /* Passes the exclusive volumes that move with the VM (D13). */
-static void put_volumes_along(struct vm_call *c)
+static void put_exclusive_volumes(struct vm_call *c)
 {
     CLEANUP(buf_fini) struct buf volumes = BUF_INIT;
     struct volume_group g;
@@ -293,17 +294,18 @@ static void put_migrate(struct vm_call *c)
     const struct shell_config *cfg = &c->js->base->cfg;
     const struct job *j = &c->r->job;
 
-    put_files(c);
+    put_host_files_checksum(c);
     params_put(&c->param, META_PARAM(migrate_source), "%s", cfg->name);
-    params_put(&c->param, META_PARAM(migrate_target), "%s", replica_node_name(c->js->replica, j->to));
+    params_put(&c->param, META_PARAM(migrate_target), "%s", local_state_node_name(c->js->local, j->to));
     put_cpu_features(&c->param, c->st, c->vm);
-    put_way(c);
+    put_migration_route(c);
     put_method(c);
     params_put(&c->param, VM_PARAM(migrate_stop_max_ms), "%u", c->vm->set.migrate_downtime_ms);
-    params_put(&c->param, VM_PARAM(migrate_line_kib_s), "%u", pace_known_line(&c->st->node[cfg->self].pace));
+    params_put(&c->param, VM_PARAM(migrate_line_kib_s), "%u",
+               pace_known_bandwidth(&c->st->node[cfg->self].pace));
     params_put(&c->param, VM_PARAM(migrate_post_copy), "%d", c->vm->set.post_copy != 0);
-    if (member_rule(c->vm) != NULL && !has_flag(c, EVF_LOSS)) {
-        params_put(&c->param, VM_PARAM(heartbeat_ms), "%u", member_rule(c->vm)->heartbeat_ms);
+    if (vm_guests_rule(c->vm) != NULL && !has_flag(c, EVF_LOSS)) {
+        params_put(&c->param, VM_PARAM(heartbeat_ms), "%u", vm_guests_rule(c->vm)->heartbeat_ms);
     }
     if (has_flag(c, EVF_PAUSED)) {
         params_put(&c->param, VM_PARAM(migrate_paused), "1");
@@ -316,7 +318,7 @@ static void put_migrate(struct vm_call *c)
         params_put(&c->param, VM_PARAM(migrate_unsafe), "1");
     }
     if (has_flag(c, EVF_VOLUME)) {
-        put_volumes_along(c);
+        put_exclusive_volumes(c);
     }
     put_networks(c);
 }
@@ -334,7 +336,7 @@ static void put_take_over(struct vm_call *c)
 
 /* Passes the details of the external host that the VM moves to (H1). The volumes' sources are included,
  * because that host may see a volume under its source path. */
-static void put_away(struct vm_call *c)
+static void put_external_host(struct vm_call *c)
 {
     const struct vm_away *w = c->vm->away;
     char sources[4096];
@@ -376,7 +378,7 @@ static void put_targets(struct vm_call *c)
     for (unsigned i = 0; i < c->st->volumes; i++) {
         const struct volume *v = c->st->volume[i];
 
-        if (v->secret[0] != '\0' && copy_is_on(c->vm->copy, v) &&
+        if (v->secret[0] != '\0' && copy_involves_volume(c->vm->copy, v) &&
             len + strlen(v->source) + sizeof v->secret + 2 < sizeof secrets) {
             len += (size_t)snprintf(secrets + len, sizeof secrets - len, "%s%s=%s", len > 0 ? " " : "",
                                     v->source, v->secret);
@@ -423,7 +425,7 @@ static bool list_paths(const struct state *st, const struct run *r, const struct
         return false;
     }
     if (r->job.kind == JOB_DELETE) {
-        (void)copy_waste(st, vm, b);
+        (void)copy_list_deletable(st, vm, b);
     } else {
         copy_list(vm->copy, r->job.kind, b);
     }
@@ -431,7 +433,7 @@ static bool list_paths(const struct state *st, const struct run *r, const struct
     return true;
 }
 
-static void put_user(void *ctx, const char *path, const char *user)
+static void append_disk_user(void *ctx, const char *path, const char *user)
 {
     buf_raw(ctx, path, strlen(path));
     buf_u8(ctx, '\t');
@@ -448,7 +450,7 @@ static bool list_disk_users(const struct state *st, const struct run *r, const s
     if (!copies || vm->copy == NULL) {
         return false;
     }
-    copy_disk_users(st, vm, put_user, b);
+    copy_disk_users(st, vm, append_disk_user, b);
     buf_u8(b, 0);
     return true;
 }
@@ -458,7 +460,7 @@ static bool list_disk_users(const struct state *st, const struct run *r, const s
 static bool list_images(const struct jobs *js, const struct run *r, const struct vm *vm, struct buf *b,
                         struct params *param)
 {
-    const struct state *st = js->replica->st;
+    const struct state *st = js->local->st;
     const struct op *o = state_op(st, r->job.op);
     uint32_t self = js->base->cfg.self;
     bool starts =
@@ -474,7 +476,7 @@ static bool list_images(const struct jobs *js, const struct run *r, const struct
     images_list_record(vm, b);
     if (starts) {
         images_list_others(st, vm, self, asked, b);
-        images_put_time(js->replica, o != NULL ? o->id : r->job.id, param);
+        images_put_time(js->local, o != NULL ? o->id : r->job.id, param);
         params_put(param, VM_PARAM(image_check), "%s",
                    o != NULL && o->kind == OP_START && (o->phase & START_CONFIRMED) != 0 ? "confirmed"
                    : vm->images.record == NULL                                           ? "first"
@@ -490,18 +492,20 @@ static bool list_images(const struct jobs *js, const struct run *r, const struct
 
 /* The parameters that only one kind of job has. */
 static void (*const put_by_kind[JOB_KINDS])(struct vm_call *c) = {
-    [JOB_START] = put_start,         [JOB_STOP] = put_stop,          [JOB_SAVE] = put_save,
-    [JOB_RESTORE] = put_restore,     [JOB_RESUME] = put_resume,      [JOB_MIGRATE] = put_migrate,
-    [JOB_TAKE_OVER] = put_take_over, [JOB_HAND_OVER] = put_away,     [JOB_ASK] = put_away,
-    [JOB_RELEASE] = put_away,        [JOB_DELETE] = put_delete,      [JOB_MIRROR] = put_copy,
+    [JOB_START] = put_start,         [JOB_STOP] = put_stop,
+    [JOB_SAVE] = put_save,           [JOB_RESTORE] = put_restore,
+    [JOB_RESUME] = put_resume,       [JOB_MIGRATE] = put_migrate,
+    [JOB_TAKE_OVER] = put_take_over, [JOB_HAND_OVER] = put_external_host,
+    [JOB_ASK] = put_external_host,   [JOB_RELEASE] = put_external_host,
+    [JOB_DELETE] = put_delete,       [JOB_MIRROR] = put_copy,
     [JOB_COPY] = put_copy,           [JOB_MAKE_DISKS] = put_targets,
 };
 
 int job_run_vm(struct jobs *js, struct run *r)
 {
-    const struct vm *vm = state_vm(js->replica->st, r->job.subject);
+    const struct vm *vm = state_vm(js->local->st, r->job.subject);
     struct vm_call c = {.js = js,
-                        .st = js->replica->st,
+                        .st = js->local->st,
                         .r = r,
                         .vm = vm,
                         .spec = {.action = job_row(r->job.kind)->action, .timeout_ms = r->job.timeout_ms}};
@@ -513,9 +517,9 @@ int job_run_vm(struct jobs *js, struct run *r)
         return RC_NOT_FOUND;
     }
     if (r->job.kind == JOB_PROBE) {
-        return job_run_look(js, r, vm);
+        return job_run_state_check(js, r, vm);
     }
-    volume_checks_put_vm(js->volumes->checks, vm, r->job.kind, &c.param);
+    volume_checks_put_vm_params(js->volumes->checks, vm, r->job.kind, &c.param);
     put_options(&c);
     if (put_by_kind[r->job.kind] != NULL) {
         put_by_kind[r->job.kind](&c);
@@ -537,7 +541,7 @@ int job_run_vm(struct jobs *js, struct run *r)
     return run_vm_spec(js->runs, r, vm, &c.spec, &c.param);
 }
 
-int job_run_look(struct jobs *js, struct run *r, const struct vm *vm)
+int job_run_state_check(struct jobs *js, struct run *r, const struct vm *vm)
 {
     struct params param = {0};
 
@@ -551,35 +555,35 @@ int job_run_look(struct jobs *js, struct run *r, const struct vm *vm)
     return run_vm_agent(js->runs, r, vm, "inventory", AGENT_LOOK_MS, &param);
 }
 
-int job_run_receive(struct jobs *js, struct run *r, const struct vm *vm)
+int job_run_preload(struct jobs *js, struct run *r, const struct vm *vm)
 {
     struct params param = {0};
 
     params_put(&param, VM_PARAM(state_file), "%s", vm->saved.path);
     params_put(&param, VM_PARAM(tag), "%llu", (unsigned long long)r->job.id);
-    put_cpu_features(&param, js->replica->st, vm);
+    put_cpu_features(&param, js->local->st, vm);
     return run_vm_agent(js->runs, r, vm, "receive", r->job.timeout_ms, &param);
 }
 
 /* The canary VM migrates over the same route as a real VM. */
 int job_run_canary(struct jobs *js, struct run *r)
 {
-    struct vm_call c = {.js = js, .st = js->replica->st, .r = r};
+    struct vm_call c = {.js = js, .st = js->local->st, .r = r};
 
     c.spec =
         (struct run_spec){.agent = "VirtualMachine", .action = "canary", .timeout_ms = r->job.timeout_ms};
     params_put(&c.param, META_PARAM(migrate_source), "%s", js->base->cfg.name);
-    params_put(&c.param, META_PARAM(migrate_target), "%s", replica_node_name(js->replica, r->job.to));
+    params_put(&c.param, META_PARAM(migrate_target), "%s", local_state_node_name(js->local, r->job.to));
     params_put(&c.param, VM_PARAM(uuid), "%s", CANARY_UUID);
     params_put(&c.param, VM_PARAM(again), "%d", r->job.node == c.st->rolling.node);
-    put_way(&c);
+    put_migration_route(&c);
     put_option(&c, VM_PARAM(migrate_transport), offsetof(struct options, migration_transport));
     return run_agent(js->runs, r, &c.spec, &c.param);
 }
 
 int job_run_volume(struct jobs *js, struct run *r)
 {
-    const struct volume *v = state_volume(js->replica->st, r->job.subject);
+    const struct volume *v = state_volume(js->local->st, r->job.subject);
     struct params param = {0};
 
     if (v == NULL) {
@@ -589,7 +593,7 @@ int job_run_volume(struct jobs *js, struct run *r)
     if (r->job.kind == JOB_VOLUME_START && v->size_bytes != 0) {
         params_put(&param, VOLUME_PARAM(known), "1"); /* a node has written to the volume before */
     }
-    volume_checks_put(js->volumes->checks, v, &r->job, &param);
+    volume_checks_put_params(js->volumes->checks, v, &r->job, &param);
     if (r->job.kind == JOB_LOCK_HOLD || r->job.kind == JOB_LOCK_TRY) {
         params_put(&param, VOLUME_PARAM(proof), "image-%u",
                    r->job.kind == JOB_LOCK_HOLD ? r->job.node : r->job.to);

@@ -41,7 +41,7 @@ static void log_output(struct jobs *js, const struct run *r, const char *output)
  * the VM with its memory in a temporary file. The second agent only finishes or cancels that save, and
  * starts no new one (C2). Returns true if it was started.
  */
-static bool save_again(struct jobs *js, struct run *r, const struct run_result *res)
+static bool take_over_killed_save(struct jobs *js, struct run *r, const struct run_result *res)
 {
     bool killed = res->started && !res->timed_out && res->code < 0;
 
@@ -58,11 +58,11 @@ static bool save_again(struct jobs *js, struct run *r, const struct run_result *
 static void action_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     const struct vm *vm =
-        job_row(r->job.kind)->subject == OF_VM ? state_vm(js->replica->st, r->job.subject) : NULL;
+        job_row(r->job.kind)->subject == OF_VM ? state_vm(js->local->st, r->job.subject) : NULL;
     enum obs_state obs = res->started && !res->timed_out && res->code == 0 ? output_state(res) : OBS_UNKNOWN;
     char begun[8], cold[300];
 
-    if (save_again(js, r, res)) {
+    if (take_over_killed_save(js, r, res)) {
         return;
     }
     r->code = !res->started ? CODE_NOT_STARTED : res->timed_out ? CODE_TIMED_OUT : res->code;
@@ -76,29 +76,29 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
         snprintf(r->reason, sizeof r->reason,
                  "the save agent was killed, and another agent finished the save");
     }
-    if (r->job.kind == JOB_FENCE_STATUS && r->code == 2 && !fencing_says_off(res)) {
+    if (r->job.kind == JOB_FENCE_STATUS && r->code == 2 && !fencing_reports_off(res)) {
         r->code = 1;
-        snprintf(r->reason, sizeof r->reason, "%s", fencing_why_unread(res));
+        snprintf(r->reason, sizeof r->reason, "%s", fencing_status_error(res));
     }
-    run_keep_output(js->runs, r, res);
+    run_collect_results(js->runs, r, res);
     log_output(js, r, res->output);
-    if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out) && js->replica->st->level >= 7) {
-        base_put(js->base, &r->result, "unfinished", "yes");
+    if (r->job.kind == JOB_VOLUME_LOOK && (!res->started || res->timed_out) && js->local->st->level >= 7) {
+        base_event_put(js->base, &r->result, "unfinished", "yes");
     }
     if (res->started && !res->timed_out && res->code != 0 &&
         output_value(res->output, RESULT_begun, begun, sizeof begun) && strcmp(begun, "no") == 0) {
-        obs = job_untouched(&r->job);
-        inventory_ask(js->inventory, true); /* check whether libvirt responds */
+        obs = job_obs_if_not_started(&r->job);
+        inventory_request(js->inventory, true); /* check whether libvirt responds */
     }
     if (vm != NULL && r->code != 0 &&
         (job_is_launch(r->job.kind) || r->job.kind == JOB_RESUME ||
          event_get(&r->result, "different") != NULL)) {
-        volumes_doubt(js->volumes, vm);
+        volumes_check_for_vm(js->volumes, vm);
     }
     if (vm != NULL && r->code != 0 && job_is_launch(r->job.kind)) {
-        places_doubt(js->places, vm);
+        places_recheck_vm(js->places, vm);
     }
-    if (vm != NULL && obs == OBS_UNKNOWN && job_run_look(js, r, vm) == 0) {
+    if (vm != NULL && obs == OBS_UNKNOWN && job_run_state_check(js, r, vm) == 0) {
         return; /* the job finishes after the state check */
     }
     if (r->job.kind == JOB_FENCE) {
@@ -115,16 +115,16 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
 
 /* Returns true if an incoming VM never arrived: it was never seen running here, and the host knows no
  * cause for its stop. */
-static bool never_came(const struct vm *vm, uint32_t self, const struct listed_vm *end)
+static bool vm_never_arrived(const struct vm *vm, uint32_t self, const struct listed_vm *end)
 {
     const struct claim *c = vm != NULL ? vm_claim(vm, self) : NULL;
 
     return c != NULL && !c->ran && strcmp(end->cause, "unknown") == 0;
 }
 
-static void look_done(struct jobs *js, struct run *r, const struct run_result *res)
+static void state_check_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
-    const struct vm *vm = state_vm(js->replica->st, r->job.subject);
+    const struct vm *vm = state_vm(js->local->st, r->job.subject);
     enum obs_state obs = OBS_UNKNOWN;
     struct listing list;
 
@@ -133,20 +133,20 @@ static void look_done(struct jobs *js, struct run *r, const struct run_result *r
 
         obs = list.reachable ? listing_obs(&list, r->uuid) : OBS_UNKNOWN;
         if (list.reachable && listing_shut_down(&list, r->uuid)) {
-            base_put(js->base, &r->result, "ended", "shutdown");
+            base_event_put(js->base, &r->result, "ended", "shutdown");
         }
-        if (list.reachable && vm != NULL && vm_goes_live(js->replica->st, vm) &&
+        if (list.reachable && vm != NULL && vm_is_failing_over_live(js->local->st, vm) &&
             listing_suspended(&list, r->uuid)) {
-            base_put(js->base, &r->result, "suspended", "yes");
+            base_event_put(js->base, &r->result, "suspended", "yes");
         }
-        if (end != NULL && js->replica->st->level >= 3 && !never_came(vm, js->base->cfg.self, end)) {
-            base_put(js->base, &r->result, "cause", "%s", end->cause);
-            base_put(js->base, &r->result, "why", "%s", end->why);
+        if (end != NULL && js->local->st->level >= 3 && !vm_never_arrived(vm, js->base->cfg.self, end)) {
+            base_event_put(js->base, &r->result, "cause", "%s", end->cause);
+            base_event_put(js->base, &r->result, "why", "%s", end->why);
         }
         listing_fini(&list);
     }
     if (r->job.kind == JOB_PROBE) {
-        if (js->replica->st->level < 2 && vm != NULL && vm->changed > r->job.id) {
+        if (js->local->st->level < 2 && vm != NULL && vm->changed > r->job.id) {
             obs = OBS_UNKNOWN; /* the result may be stale, which level 1 does not detect (C1) */
         }
         r->code = obs == OBS_UNKNOWN ? 1 : 0;
@@ -171,7 +171,7 @@ void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
         job_finish(js, r, (uint64_t)(int64_t)r->code,
                    writes_synced(js->inventory->writes, r, res) ? OBS_ABSENT : OBS_UNKNOWN, r->reason);
     } else if (r->purpose == RUN_LOOK) {
-        look_done(js, r, res);
+        state_check_done(js, r, res);
     } else if (r->purpose == RUN_OWN_KEY) {
         fencing_own_key_done(js, r, res);
     } else if (r->purpose == RUN_STATUS) {
@@ -181,7 +181,7 @@ void jobs_done(struct jobs *js, struct run *r, const struct run_result *res)
     }
 }
 
-void jobs_received(struct jobs *js, struct run *r, const struct run_result *res)
+void jobs_preload_done(struct jobs *js, struct run *r, const struct run_result *res)
 {
     if (!res->started || res->timed_out || res->code != 0) {
         base_log(js->base, LOG_L_NOTICE,
@@ -190,5 +190,5 @@ void jobs_received(struct jobs *js, struct run *r, const struct run_result *res)
                  r->job.subject, res->reason);
     }
     run_free(js->runs, r);
-    inventory_ask(js->inventory, true);
+    inventory_request(js->inventory, true);
 }

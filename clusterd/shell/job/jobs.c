@@ -28,7 +28,7 @@ static int run_host_action(struct jobs *js, struct run *r)
 /* Runs one step of a rolling update (N8). The request is described in agents/host/update.h. */
 static int run_update_step(struct jobs *js, struct run *r)
 {
-    const struct state *s = js->replica->st;
+    const struct state *s = js->local->st;
     const struct rolling *u = &s->rolling;
     char request[PATH_SIZE + 128];
     struct run_spec spec = {.agent = "host",
@@ -68,7 +68,7 @@ static int start_agent(struct jobs *js, struct run *r)
 
 static void start_job(struct jobs *js, const struct job *job)
 {
-    const struct op *o = state_op(js->replica->st, job->op);
+    const struct op *o = state_op(js->local->st, job->op);
     struct run *r = run_new(js->runs, RUN_JOB);
     int rc;
 
@@ -81,12 +81,12 @@ static void start_job(struct jobs *js, const struct job *job)
              (unsigned long long)job->id, job_row(job->kind)->word, job->subject);
     /* The agent would hang too if libvirt is not responding. */
     if (job_is_launch(job->kind) && js->inventory->failed) {
-        job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), "libvirt is not responding");
+        job_finish(js, r, CODE_NOT_STARTED, job_obs_if_not_started(job), "libvirt is not responding");
         return;
     }
     rc = start_agent(js, r);
     if (rc != 0) { /* nothing was done, so the VM's state is unchanged */
-        job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), job_why_not_started(rc));
+        job_finish(js, r, CODE_NOT_STARTED, job_obs_if_not_started(job), job_why_not_started(rc));
     }
 }
 
@@ -97,7 +97,7 @@ static void refuse_job(struct jobs *js, const struct job *job, const char *why)
 
     if (r != NULL) {
         r->job = *job;
-        job_finish(js, r, CODE_NOT_STARTED, job_untouched(job), why);
+        job_finish(js, r, CODE_NOT_STARTED, job_obs_if_not_started(job), why);
     }
 }
 
@@ -105,9 +105,9 @@ static void refuse_job(struct jobs *js, const struct job *job, const char *why)
  * Preloads a VM's memory while another node saves it, if the save job created a claim here (C1). No job
  * waits for the preload; the restore job checks what was loaded.
  */
-static void start_receiving(struct jobs *js, const struct job *j)
+static void start_preload(struct jobs *js, const struct job *j)
 {
-    const struct vm *vm = state_vm(js->replica->st, j->subject);
+    const struct vm *vm = state_vm(js->local->st, j->subject);
     const struct claim *c = vm != NULL ? vm_claim(vm, js->base->cfg.self) : NULL;
     struct run *r = c != NULL && c->index == j->id && !js->base->leaving && !js->inventory->failed
                         ? run_new(js->runs, RUN_RECEIVE)
@@ -117,25 +117,25 @@ static void start_receiving(struct jobs *js, const struct job *j)
         return;
     }
     r->job = *j;
-    if (job_run_receive(js, r, vm) != 0) {
+    if (job_run_preload(js, r, vm) != 0) {
         run_free(js->runs, r);
     }
 }
 
 void jobs_start(struct jobs *js)
 {
-    if (!replica_is_current(js->replica) || replica_self(js->replica) == NULL || lease_is_over(js->lease) ||
-        js->digest->disputed) {
+    if (!local_state_is_current(js->local) || local_state_self(js->local) == NULL ||
+        lease_is_expired(js->lease) || js->digest->disputed) {
         return;
     }
-    for (unsigned i = 0; i < js->replica->st->jobs && !js->base->failed; i++) {
-        const struct job *j = &js->replica->st->job[i];
+    for (unsigned i = 0; i < js->local->st->jobs && !js->base->failed; i++) {
+        const struct job *j = &js->local->st->job[i];
 
-        if (j->id > js->replica->job_mark && j->kind == JOB_SAVE && (j->flags & EVF_WARM) != 0 &&
+        if (j->id > js->local->job_mark && j->kind == JOB_SAVE && (j->flags & EVF_WARM) != 0 &&
             j->to == js->base->cfg.self) {
-            start_receiving(js, j);
+            start_preload(js, j);
         }
-        if (j->id <= js->replica->job_mark || j->node != js->base->cfg.self ||
+        if (j->id <= js->local->job_mark || j->node != js->base->cfg.self ||
             j->session != js->base->cfg.session) {
             continue;
         }
@@ -152,8 +152,7 @@ void jobs_start(struct jobs *js)
             refuse_job(js, j, "clusterd is stopping on the node that was to perform this action");
         }
     }
-    js->replica->job_mark =
-        js->replica->applied > js->replica->job_mark ? js->replica->applied : js->replica->job_mark;
+    js->local->job_mark = js->local->applied > js->local->job_mark ? js->local->applied : js->local->job_mark;
 }
 
 /* ---- cancelling ---- */
@@ -161,9 +160,9 @@ void jobs_start(struct jobs *js)
 /* Cancels a run whose job is no longer in the state, for example because this node was lost for a while.
  * Its result would be ignored: a saved state would be discarded, and a paused arrival treated as
  * incomplete. After the cancellation, the VM keeps running here (S6, S7). Returns true if the job is gone. */
-static bool cancel_unawaited(struct jobs *js, struct run *r)
+static bool cancel_if_job_is_gone(struct jobs *js, struct run *r)
 {
-    if (!replica_is_current(js->replica) || state_job(js->replica->st, r->job.id) != NULL) {
+    if (!local_state_is_current(js->local) || state_job(js->local->st, r->job.id) != NULL) {
         return false;
     }
     if (!r->cancelled) {
@@ -177,15 +176,14 @@ static bool cancel_unawaited(struct jobs *js, struct run *r)
 
 /* Cancels a preload whose save has failed, or which is no longer needed. While the source's state is
  * unknown, the save may still have succeeded (S7). */
-static void cancel_receiving(struct jobs *js, struct run *r)
+static void cancel_preload_if_unneeded(struct jobs *js, struct run *r)
 {
-    const struct vm *vm = state_vm(js->replica->st, r->job.subject);
+    const struct vm *vm = state_vm(js->local->st, r->job.subject);
     const struct claim *source = vm != NULL ? vm_claim(vm, r->job.node) : NULL;
-    bool failed = state_job(js->replica->st, r->job.id) == NULL &&
-                  (vm == NULL || vm->saved.tag != r->job.id) &&
+    bool failed = state_job(js->local->st, r->job.id) == NULL && (vm == NULL || vm->saved.tag != r->job.id) &&
                   (source == NULL || source->obs != OBS_UNKNOWN);
 
-    if (replica_is_current(js->replica) && (failed || cancel_ends_receiving(js, r)) && !r->cancelled) {
+    if (local_state_is_current(js->local) && (failed || cancel_stops_preload(js, r)) && !r->cancelled) {
         run_cancel(js->runs, r);
     }
 }
@@ -194,7 +192,7 @@ static void cancel_receiving(struct jobs *js, struct run *r)
  * node's other VMs on the volume would stay paused for that long. */
 static bool cancel_for_mount(struct jobs *js, struct run *r)
 {
-    const struct volume *v = copy_delays_mount(js->replica->st, &r->job);
+    const struct volume *v = copy_delays_mount(js->local->st, &r->job);
 
     if (v != NULL) {
         base_log(js->base, LOG_L_NOTICE,
@@ -221,19 +219,19 @@ static bool sends_to_lost_node(const struct run *r, const struct node *to)
 void jobs_cancel(struct jobs *js)
 {
     for (struct run *r = js->runs->first; r != NULL; r = r->next) {
-        const struct node *to = state_node(js->replica->st, r->job.to);
-        const struct op *o = state_op(js->replica->st, r->job.op);
+        const struct node *to = state_node(js->local->st, r->job.to);
+        const struct op *o = state_op(js->local->st, r->job.op);
         const struct vm *vm = to != NULL && job_row(r->job.kind)->subject == OF_VM
-                                  ? state_vm(js->replica->st, r->job.subject)
+                                  ? state_vm(js->local->st, r->job.subject)
                                   : NULL;
         bool copies = job_row(r->job.kind)->time == TIME_COPY;
 
         if (r->purpose == RUN_RECEIVE) {
-            cancel_receiving(js, r);
+            cancel_preload_if_unneeded(js, r);
             continue;
         }
         if (r->purpose == RUN_JOB && (r->job.kind == JOB_SAVE || r->job.kind == JOB_MIGRATE || copies) &&
-            cancel_unawaited(js, r)) {
+            cancel_if_job_is_gone(js, r)) {
             continue;
         }
         if (r->job.kind == JOB_FENCE) {
@@ -253,14 +251,14 @@ void jobs_cancel(struct jobs *js)
             continue;
         }
         if (vm != NULL &&
-            vm_storage_differs(js->replica->st, vm, to->id)) { /* the target sees different storage (D9) */
+            vm_storage_differs(js->local->st, vm, to->id)) { /* the target sees different storage (D9) */
             base_log(js->base, LOG_L_NOTICE,
                      "aborting action %s '%s': node '%s' and the other nodes use different storage for the "
                      "VM's volume",
                      job_row(r->job.kind)->word, r->job.subject, to->name);
             run_cancel(js->runs, r);
         } else if (vm != NULL && (r->job.flags & EVF_VOLUME) != 0 &&
-                   exclusive_move_is_futile(js->replica->st, vm, r->job.node)) {
+                   exclusive_move_is_futile(js->local->st, vm, r->job.node)) {
             base_log(js->base, LOG_L_NOTICE,
                      "aborting the live migration of VM '%s': another VM on its exclusive volume is staying",
                      vm->name);

@@ -60,7 +60,7 @@ bool output_value(const char *output, enum agent_result key, char *out, size_t s
     return found;
 }
 
-static int store(struct event *e, enum agent_result key, const char *value, size_t len)
+static int put_result(struct event *e, enum agent_result key, const char *value, size_t len)
 {
     return event_putf(e, rows[key].stored_as != NULL ? rows[key].stored_as : rows[key].key, "%.*s", (int)len,
                       value);
@@ -76,7 +76,7 @@ static int copy_all(const char *output, enum agent_result key, struct event *e)
         const char *value = line_value(line, &len, key);
 
         if (value != NULL && len > 0) {
-            rc = store(e, key, value, len < EVENT_VALUE_MAX ? len : EVENT_VALUE_MAX);
+            rc = put_result(e, key, value, len < EVENT_VALUE_MAX ? len : EVENT_VALUE_MAX);
         }
     }
     return rc;
@@ -87,7 +87,7 @@ static int copy_last(const char *output, enum agent_result key, struct event *e)
     char value[TEXT_SIZE];
     size_t size = rows[key].size != 0 && rows[key].size < sizeof value ? rows[key].size : sizeof value;
 
-    return output_value(output, key, value, size) ? store(e, key, value, strlen(value)) : 0;
+    return output_value(output, key, value, size) ? put_result(e, key, value, strlen(value)) : 0;
 }
 
 int output_copy(const char *output, enum result_route route, unsigned level, struct event *e)
@@ -108,7 +108,7 @@ int line_copy(const char *line, size_t len, enum result_route route, struct even
         const char *value = (rows[key].to & route) != 0 ? line_value(line, &len, key) : NULL;
 
         if (value != NULL) {
-            return store(e, key, value, len);
+            return put_result(e, key, value, len);
         }
     }
     return 0;

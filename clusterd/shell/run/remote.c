@@ -6,8 +6,8 @@
 
 #define ANSWER_MAX (1024 * 1024) /* far more than the runner's output limit */
 
-struct question {
-    struct question *next;
+struct outgoing_request {
+    struct outgoing_request *next;
     uint64_t id, request;
     uint32_t node;
     bool heard;
@@ -15,8 +15,8 @@ struct question {
     struct buf answer; /* the reply received so far */
 };
 
-struct errand {
-    struct errand *next;
+struct incoming_request {
+    struct incoming_request *next;
     uint64_t id; /* chosen by the requesting node */
     uint32_t from;
     uint64_t run;      /* the run's ID; 0 after the program has exited */
@@ -25,9 +25,9 @@ struct errand {
     uint64_t until_ms;
 };
 
-static void drop_question(struct remote *rm, struct question *q)
+static void free_outgoing_request(struct remote *rm, struct outgoing_request *q)
 {
-    struct question **at = &rm->asked;
+    struct outgoing_request **at = &rm->asked;
 
     while (*at != q) {
         at = &(*at)->next;
@@ -37,9 +37,9 @@ static void drop_question(struct remote *rm, struct question *q)
     free(q);
 }
 
-static void drop_errand(struct remote *rm, struct errand *e)
+static void free_incoming_request(struct remote *rm, struct incoming_request *e)
 {
-    struct errand **at = &rm->errands;
+    struct incoming_request **at = &rm->errands;
 
     while (*at != e) {
         at = &(*at)->next;
@@ -52,30 +52,30 @@ static void drop_errand(struct remote *rm, struct errand *e)
 void remote_fini(struct remote *rm)
 {
     while (rm->asked != NULL) {
-        drop_question(rm, rm->asked);
+        free_outgoing_request(rm, rm->asked);
     }
     while (rm->errands != NULL) {
-        drop_errand(rm, rm->errands);
+        free_incoming_request(rm, rm->errands);
     }
 }
 
 /* ---- the requesting node ---- */
 
-static void answer(struct remote *rm, uint64_t request, const struct err *err)
+static void send_client_error(struct remote *rm, uint64_t request, const struct err *err)
 {
     rm->base->p.client.answer(rm->base->p.client.ctx, request, err->rc, err, 0);
 }
 
-static void fail(struct remote *rm, struct question *q, const struct err *err)
+static void fail_request(struct remote *rm, struct outgoing_request *q, const struct err *err)
 {
     uint64_t request = q->request;
 
-    drop_question(rm, q);
-    answer(rm, request, err);
+    free_outgoing_request(rm, q);
+    send_client_error(rm, request, err);
 }
 
 /* Checks for errors that are known without contacting the node. */
-static int refuse(const struct remote *rm, uint32_t node, const char *text, struct err *err)
+static int check_request(const struct remote *rm, uint32_t node, const char *text, struct err *err)
 {
     if ((rm->presence->group & NODE_BIT(node)) == 0) {
         (void)err_set(err, RC_UNREACHABLE, "clusterd on that node is not reachable");
@@ -86,15 +86,15 @@ static int refuse(const struct remote *rm, uint32_t node, const char *text, stru
     return err->rc;
 }
 
-void remote_ask(struct remote *rm, uint64_t request, uint32_t node, const char *action, const char *text,
-                uint32_t timeout_ms)
+void remote_send_request(struct remote *rm, uint64_t request, uint32_t node, const char *action,
+                         const char *text, uint32_t timeout_ms)
 {
-    struct question *q = NULL;
+    struct outgoing_request *q = NULL;
     struct err err = ERR_INIT;
     struct buf b = BUF_INIT;
 
-    if (refuse(rm, node, text, &err) != 0) {
-        answer(rm, request, &err);
+    if (check_request(rm, node, text, &err) != 0) {
+        send_client_error(rm, request, &err);
         return;
     }
     while (rm->last_id == 0) { /* random start, so that replies to an earlier daemon match nothing */
@@ -110,23 +110,23 @@ void remote_ask(struct remote *rm, uint64_t request, uint32_t node, const char *
     buf_str(&b, text);
     if (b.failed || (q = calloc(1, sizeof *q)) == NULL) {
         (void)err_set(&err, RC_NO_MEMORY, "out of memory");
-        answer(rm, request, &err);
+        send_client_error(rm, request, &err);
     } else {
-        *q = (struct question){.next = rm->asked,
-                               .id = rm->last_id,
-                               .request = request,
-                               .node = node,
-                               .until_ms = rm->base->now + REMOTE_HEARD_MS,
-                               .answer = BUF_INIT};
+        *q = (struct outgoing_request){.next = rm->asked,
+                                       .id = rm->last_id,
+                                       .request = request,
+                                       .node = node,
+                                       .until_ms = rm->base->now + REMOTE_HEARD_MS,
+                                       .answer = BUF_INIT};
         rm->asked = q;
         outbox_send(rm->outbox, b.data, b.len);
     }
     buf_fini(&b);
 }
 
-static struct question *find_question(const struct remote *rm, uint32_t from, uint64_t id)
+static struct outgoing_request *find_outgoing_request(const struct remote *rm, uint32_t from, uint64_t id)
 {
-    struct question *q = rm->asked;
+    struct outgoing_request *q = rm->asked;
 
     while (q != NULL && (q->id != id || q->node != from)) {
         q = q->next;
@@ -134,7 +134,8 @@ static struct question *find_question(const struct remote *rm, uint32_t from, ui
     return q;
 }
 
-static void take_part(struct remote *rm, struct question *q, const uint8_t *part, size_t len, size_t total)
+static void receive_reply_piece(struct remote *rm, struct outgoing_request *q, const uint8_t *part,
+                                size_t len, size_t total)
 {
     struct err err = ERR_INIT;
     uint64_t request = q->request;
@@ -145,18 +146,18 @@ static void take_part(struct remote *rm, struct question *q, const uint8_t *part
     }
     if (q->answer.failed) {
         (void)err_set(&err, RC_NO_MEMORY, "out of memory");
-        fail(rm, q, &err);
+        fail_request(rm, q, &err);
     } else if (q->answer.len > total) {
         rm->base->p.client.told(rm->base->p.client.ctx, request, (const char *)q->answer.data);
-        drop_question(rm, q);
+        free_outgoing_request(rm, q);
     }
 }
 
 /* Sends the next piece of a reply once the previous piece has been delivered back to this node, so that a
  * reply never floods the ring. */
-static void go_on(struct remote *rm, uint32_t to, uint64_t id);
+static void continue_reply(struct remote *rm, uint32_t to, uint64_t id);
 
-bool remote_told(struct remote *rm, uint32_t from, struct rd *r)
+bool remote_on_reply(struct remote *rm, uint32_t from, struct rd *r)
 {
     uint32_t to = rd_u32(r);
     uint64_t id = rd_u64(r);
@@ -165,31 +166,31 @@ bool remote_told(struct remote *rm, uint32_t from, struct rd *r)
     size_t len;
     const uint8_t *data = rd_blob(r, &len);
     struct err err = ERR_INIT;
-    struct question *q;
+    struct outgoing_request *q;
 
     if (!rd_done(r) || word > REMOTE_FAILED || n > ANSWER_MAX) {
         return false;
     }
-    q = to == rm->base->cfg.self ? find_question(rm, from, id) : NULL;
+    q = to == rm->base->cfg.self ? find_outgoing_request(rm, from, id) : NULL;
     if (q != NULL && word == REMOTE_HEARD) {
         q->heard = true;
         q->until_ms = rm->base->now + n + REMOTE_TRAVEL_MS;
     } else if (q != NULL && word == REMOTE_PART) {
-        take_part(rm, q, data, len, n);
+        receive_reply_piece(rm, q, data, len, n);
     } else if (q != NULL) {
         (void)err_set(&err, RC_FAILED, "%.*s", (int)len, (const char *)data);
-        fail(rm, q, &err);
+        fail_request(rm, q, &err);
     }
     if (from == rm->base->cfg.self && word == REMOTE_PART) {
-        go_on(rm, to, id);
+        continue_reply(rm, to, id);
     }
     return true;
 }
 
 /* ---- the serving node ---- */
 
-static void tell(struct remote *rm, uint32_t to, uint64_t id, enum remote_word word, size_t n,
-                 const void *data, size_t len)
+static void send_reply(struct remote *rm, uint32_t to, uint64_t id, enum remote_reply_kind word, size_t n,
+                       const void *data, size_t len)
 {
     struct buf b = BUF_INIT;
 
@@ -206,22 +207,22 @@ static void tell(struct remote *rm, uint32_t to, uint64_t id, enum remote_word w
     buf_fini(&b);
 }
 
-static void tell_failed(struct remote *rm, uint32_t to, uint64_t id, const char *why)
+static void send_failure_reply(struct remote *rm, uint32_t to, uint64_t id, const char *why)
 {
-    tell(rm, to, id, REMOTE_FAILED, 0, why, strlen(why));
+    send_reply(rm, to, id, REMOTE_FAILED, 0, why, strlen(why));
 }
 
-static void send_piece(struct remote *rm, struct errand *e)
+static void send_piece(struct remote *rm, struct incoming_request *e)
 {
     size_t left = e->answer.len - e->sent, len = left < REMOTE_PIECE ? left : REMOTE_PIECE;
 
-    tell(rm, e->from, e->id, REMOTE_PART, e->answer.len, e->answer.data + e->sent, len);
+    send_reply(rm, e->from, e->id, REMOTE_PART, e->answer.len, e->answer.data + e->sent, len);
     e->sent += len;
 }
 
-static void go_on(struct remote *rm, uint32_t to, uint64_t id)
+static void continue_reply(struct remote *rm, uint32_t to, uint64_t id)
 {
-    struct errand *e = rm->errands;
+    struct incoming_request *e = rm->errands;
 
     while (e != NULL && (e->id != id || e->from != to || e->run != 0)) {
         e = e->next;
@@ -229,15 +230,15 @@ static void go_on(struct remote *rm, uint32_t to, uint64_t id)
     if (e != NULL && e->sent < e->answer.len) {
         send_piece(rm, e);
     } else if (e != NULL) {
-        drop_errand(rm, e);
+        free_incoming_request(rm, e);
     }
 }
 
-static void begin(struct remote *rm, uint32_t from, uint64_t id, const char *action, const char *text,
-                  uint32_t timeout_ms)
+static void start_host_program(struct remote *rm, uint32_t from, uint64_t id, const char *action,
+                               const char *text, uint32_t timeout_ms)
 {
     struct run_spec spec = {.agent = "host", .action = action, .timeout_ms = timeout_ms, .request = text};
-    struct errand *e = calloc(1, sizeof *e);
+    struct incoming_request *e = calloc(1, sizeof *e);
     struct run *r = e != NULL ? run_new(rm->runs, RUN_HOST) : NULL;
     struct params none = {0};
 
@@ -246,30 +247,31 @@ static void begin(struct remote *rm, uint32_t from, uint64_t id, const char *act
             run_free(rm->runs, r);
         }
         free(e);
-        tell_failed(rm, from, id, "that node is running too many helper programs (agents); try again later");
+        send_failure_reply(rm, from, id,
+                           "that node is running too many helper programs (agents); try again later");
         return;
     }
-    *e = (struct errand){.next = rm->errands,
-                         .id = id,
-                         .from = from,
-                         .run = r->id,
-                         .answer = BUF_INIT,
-                         .until_ms = rm->base->now + timeout_ms + REMOTE_TRAVEL_MS};
+    *e = (struct incoming_request){.next = rm->errands,
+                                   .id = id,
+                                   .from = from,
+                                   .run = r->id,
+                                   .answer = BUF_INIT,
+                                   .until_ms = rm->base->now + timeout_ms + REMOTE_TRAVEL_MS};
     rm->errands = e;
-    tell(rm, from, id, REMOTE_HEARD, timeout_ms, "", 0);
+    send_reply(rm, from, id, REMOTE_HEARD, timeout_ms, "", 0);
 }
 
-static unsigned running(const struct remote *rm)
+static unsigned count_incoming_requests(const struct remote *rm)
 {
     unsigned n = 0;
 
-    for (const struct errand *e = rm->errands; e != NULL; e = e->next) {
+    for (const struct incoming_request *e = rm->errands; e != NULL; e = e->next) {
         n++;
     }
     return n;
 }
 
-bool remote_asked(struct remote *rm, uint32_t from, struct rd *r)
+bool remote_on_request(struct remote *rm, uint32_t from, struct rd *r)
 {
     uint32_t to = rd_u32(r);
     uint64_t id = rd_u64(r);
@@ -286,14 +288,14 @@ bool remote_asked(struct remote *rm, uint32_t from, struct rd *r)
         /* addressed to another node */
     } else if (strcmp(action, "inspect") != 0 && strcmp(action, "probe") != 0 &&
                strcmp(action, "life") != 0 && strcmp(action, "packages") != 0) {
-        tell_failed(rm, from, id,
-                    "clusterd on that node does not accept this type of request from another node");
+        send_failure_reply(rm, from, id,
+                           "clusterd on that node does not accept this type of request from another node");
     } else if (rm->base->leaving) {
-        tell_failed(rm, from, id, "clusterd is stopping on that node");
-    } else if (running(rm) >= REMOTE_RUNS_MAX) {
-        tell_failed(rm, from, id, "that node is busy with other requests; try again later");
+        send_failure_reply(rm, from, id, "clusterd is stopping on that node");
+    } else if (count_incoming_requests(rm) >= REMOTE_RUNS_MAX) {
+        send_failure_reply(rm, from, id, "that node is busy with other requests; try again later");
     } else {
-        begin(rm, from, id, action, text, timeout_ms);
+        start_host_program(rm, from, id, action, text, timeout_ms);
     }
     free(text);
     return true;
@@ -301,7 +303,7 @@ bool remote_asked(struct remote *rm, uint32_t from, struct rd *r)
 
 void remote_done(struct remote *rm, struct run *r, const struct run_result *res)
 {
-    struct errand *e = rm->errands;
+    struct incoming_request *e = rm->errands;
 
     while (e != NULL && e->run != r->id) {
         e = e->next;
@@ -316,10 +318,10 @@ void remote_done(struct remote *rm, struct run *r, const struct run_result *res)
         buf_raw(&e->answer, res->output, strlen(res->output));
     }
     if (e->answer.len == 0 || e->answer.failed) {
-        tell_failed(rm, e->from, e->id,
-                    res->reason[0] != '\0' ? res->reason
-                                           : "the resource agent on that node returned no output");
-        drop_errand(rm, e);
+        send_failure_reply(rm, e->from, e->id,
+                           res->reason[0] != '\0' ? res->reason
+                                                  : "the resource agent on that node returned no output");
+        free_incoming_request(rm, e);
     } else {
         send_piece(rm, e);
     }
@@ -327,7 +329,7 @@ void remote_done(struct remote *rm, struct run *r, const struct run_result *res)
 
 /* ---- timeouts ---- */
 
-static void give_up(struct remote *rm, struct question *q)
+static void fail_expired_request(struct remote *rm, struct outgoing_request *q)
 {
     struct err err = ERR_INIT;
 
@@ -340,10 +342,10 @@ static void give_up(struct remote *rm, struct question *q)
                       "clusterd on that node is not responding; it is hung or too old for this request");
         err_hint(&err, "install the same version of clusterd on that node as on this one");
     }
-    fail(rm, q, &err);
+    fail_request(rm, q, &err);
 }
 
-static bool is_over(const struct remote *rm, const struct question *q)
+static bool request_has_expired(const struct remote *rm, const struct outgoing_request *q)
 {
     return rm->base->now >= q->until_ms || (rm->presence->group & NODE_BIT(q->node)) == 0;
 }
@@ -353,16 +355,16 @@ void remote_consider(struct remote *rm)
     if (rm->base->leaving) { /* the daemon's exit waits for all programs (N2) */
         runs_cancel(rm->runs, RUN_HOST);
     }
-    for (struct question *q = rm->asked, *next; q != NULL; q = next) {
+    for (struct outgoing_request *q = rm->asked, *next; q != NULL; q = next) {
         next = q->next;
-        if (is_over(rm, q)) {
-            give_up(rm, q);
+        if (request_has_expired(rm, q)) {
+            fail_expired_request(rm, q);
         }
     }
-    for (struct errand *e = rm->errands, *next; e != NULL; e = next) {
+    for (struct incoming_request *e = rm->errands, *next; e != NULL; e = next) {
         next = e->next;
         if (e->run == 0 && rm->base->now >= e->until_ms) { /* a piece was lost */
-            drop_errand(rm, e);
+            free_incoming_request(rm, e);
         }
     }
 }
@@ -371,10 +373,10 @@ uint64_t remote_next_ms(const struct remote *rm)
 {
     uint64_t next = NEVER;
 
-    for (const struct question *q = rm->asked; q != NULL; q = q->next) {
+    for (const struct outgoing_request *q = rm->asked; q != NULL; q = q->next) {
         next = q->until_ms < next ? q->until_ms : next;
     }
-    for (const struct errand *e = rm->errands; e != NULL; e = e->next) {
+    for (const struct incoming_request *e = rm->errands; e != NULL; e = e->next) {
         next = e->run == 0 && e->until_ms < next ? e->until_ms : next;
     }
     return next;

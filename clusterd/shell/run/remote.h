@@ -17,27 +17,27 @@
 #define REMOTE_PIECE     (16 * 1024)
 #define REMOTE_RUNS_MAX  16 /* simultaneous programs on one node, for all requesters */
 
-enum remote_word { REMOTE_HEARD, REMOTE_PART, REMOTE_FAILED };
+enum remote_reply_kind { REMOTE_HEARD, REMOTE_PART, REMOTE_FAILED };
 
 struct remote {
     struct base *base;
     struct presence *presence;
     struct outbox *outbox;
     struct runs *runs;
-    struct question *asked; /* owned; requests from local clients that await a reply */
-    struct errand *errands; /* owned; requests that run here, or whose output is being sent */
-    uint64_t last_id;       /* the last request ID used; 0 before the first */
+    struct outgoing_request *asked;   /* owned; requests from local clients that await a reply */
+    struct incoming_request *errands; /* owned; requests that run here, or whose output is being sent */
+    uint64_t last_id;                 /* the last request ID used; 0 before the first */
 };
 
 void remote_fini(struct remote *rm);
 /* Sends a request to a node. `text` is the program's JSON request, of at most EVENT_TEXT_MAX bytes. The
  * reply arrives through client_port.told. An error arrives through client_port.answer, possibly before
  * this call returns. */
-void remote_ask(struct remote *rm, uint64_t request, uint32_t node, const char *action, const char *text,
-                uint32_t timeout_ms);
+void remote_send_request(struct remote *rm, uint64_t request, uint32_t node, const char *action,
+                         const char *text, uint32_t timeout_ms);
 /* These handle SHELL_ASK and SHELL_TELL messages. They return false if the message is malformed. */
-bool remote_asked(struct remote *rm, uint32_t from, struct rd *r);
-bool remote_told(struct remote *rm, uint32_t from, struct rd *r);
+bool remote_on_request(struct remote *rm, uint32_t from, struct rd *r);
+bool remote_on_reply(struct remote *rm, uint32_t from, struct rd *r);
 void remote_done(struct remote *rm, struct run *r, const struct run_result *res);
 /* Fails the requests that have timed out. */
 void remote_consider(struct remote *rm);

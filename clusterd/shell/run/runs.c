@@ -16,7 +16,7 @@ struct run *run_new(struct runs *rs, enum run_purpose purpose)
     }
     r->purpose = purpose;
     r->created_ms = rs->base->now;
-    r->index = rs->replica->applied;
+    r->index = rs->local->applied;
     event_init(&r->result, EV_JOB_RESULT);
     r->next = rs->first;
     rs->first = r;
@@ -69,7 +69,7 @@ struct run *run_of_vm(const struct runs *rs, const char *uuid)
     return NULL;
 }
 
-bool runs_touch(const struct runs *rs, const char *uuid)
+bool runs_may_have_changed_vm(const struct runs *rs, const char *uuid)
 {
     for (unsigned i = 0; i < rs->touches && i < TOUCHED_MAX; i++) {
         if (strcmp(rs->touched[i], uuid) == 0) {
@@ -135,10 +135,10 @@ const struct vm_next *run_pending_edit(const struct vm *vm)
     return vm->next != NULL && vm->next->after == AFTER_NOTHING ? vm->next : NULL;
 }
 
-void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-               struct params *param)
+void run_put_compare_params(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                            struct params *param)
 {
-    if (rs->replica->st->level >= 3) {
+    if (rs->local->st->level >= 3) {
         params_put(param, VM_PARAM(whole), "1");
     }
     if (vm->set.host_cache != 0) {
@@ -166,7 +166,8 @@ int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_
     r->xml_hash = vm->xml_hash;
     snprintf(r->uuid, sizeof r->uuid, "%s", vm->uuid);
     params_put(param, VM_PARAM(uuid), "%s", vm->uuid);
-    run_whole(rs, r, vm, spec, param); /* an action that stops the VM reports its final definition */
+    run_put_compare_params(rs, r, vm, spec,
+                           param); /* an action that stops the VM reports its final definition */
     return run_agent(rs, r, spec, param);
 }
 
@@ -178,8 +179,8 @@ int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char
     return run_vm_spec(rs, r, vm, &spec, param);
 }
 
-void run_vm_look(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-                 struct params *param)
+void run_vm_read_only(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                      struct params *param)
 {
     r->xml_hash = vm->xml_hash;
     snprintf(r->job.subject, sizeof r->job.subject, "%s", vm->name);
@@ -216,9 +217,9 @@ int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, con
 
 /* ---- results ---- */
 
-void run_keep_output(struct runs *rs, struct run *r, const struct run_result *res)
+void run_collect_results(struct runs *rs, struct run *r, const struct run_result *res)
 {
-    if (output_copy(res->output, TO_JOB, rs->replica->st->level, &r->result) != 0) {
+    if (output_copy(res->output, TO_JOB, rs->local->st->level, &r->result) != 0) {
         base_fail(rs->base, "out of memory");
     }
 }

@@ -69,7 +69,7 @@ struct run {
 
 struct runs {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct run *first;
     uint64_t last_id;
     /* While an inventory runs, the VMs whose runs finish are recorded, because the inventory may show an
@@ -86,7 +86,7 @@ void run_free(struct runs *rs, struct run *r); /* also removes it from the list 
 struct run *run_find(const struct runs *rs, uint64_t id);
 struct run *run_of_vm(const struct runs *rs, const char *uuid);
 /* Returns true if an agent is working on the VM, or was during the current inventory. */
-bool runs_touch(const struct runs *rs, const char *uuid);
+bool runs_may_have_changed_vm(const struct runs *rs, const char *uuid);
 /* Kills the program. Its result is still delivered. */
 void run_cancel(struct runs *rs, struct run *r);
 /* Cancels all runs with this purpose. */
@@ -103,8 +103,8 @@ int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct para
 const struct vm_next *run_pending_edit(const struct vm *vm);
 /* Adds the parameters that make the agent compare the whole VM with its definition, and update a pending
  * edit too (follow.h). */
-void run_whole(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-               struct params *param);
+void run_put_compare_params(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                            struct params *param);
 /* Runs the VirtualMachine agent for one VM, and sets r->uuid and r->id. */
 int run_vm_agent(struct runs *rs, struct run *r, const struct vm *vm, const char *action, uint32_t timeout_ms,
                  struct params *param);
@@ -113,12 +113,12 @@ int run_vm_spec(struct runs *rs, struct run *r, const struct vm *vm, struct run_
                 struct params *param);
 /* Runs a read-only agent action on one VM's definition, and frees r if it cannot start. Neither the
  * inventory nor the VM's next job waits for such a run. */
-void run_vm_look(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
-                 struct params *param);
+void run_vm_read_only(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
+                      struct params *param);
 /* Runs the SharedVolume agent for a volume. */
 int run_volume_agent(struct runs *rs, struct run *r, const struct volume *v, const char *action,
                      uint32_t timeout_ms, struct params *param);
 /* Adds the agent's TO_JOB results (common/agent_protocol.h) to r->result. */
-void run_keep_output(struct runs *rs, struct run *r, const struct run_result *res);
+void run_collect_results(struct runs *rs, struct run *r, const struct run_result *res);
 
 #endif

@@ -20,13 +20,13 @@ static void app_checks_fini(void *module)
 
 /* ---- selecting VMs ---- */
 
-static bool is_checked(const struct app_checks *c, const struct vm *vm)
+static bool needs_app_check(const struct app_checks *c, const struct vm *vm)
 {
     return vm != NULL && vm->set.check[0] != '\0' && vm->claims == 1 &&
            vm->claim[0].node == c->base->cfg.self && vm->claim[0].obs == OBS_RUNNING && vm->job == 0;
 }
 
-static struct checked_vm *find(const struct app_checks *c, const char *uuid)
+static struct checked_vm *find_checked_vm(const struct app_checks *c, const char *uuid)
 {
     for (unsigned i = 0; i < c->n; i++) {
         if (strcmp(c->vm[i].uuid, uuid) == 0) {
@@ -44,9 +44,9 @@ static void begin_grace(const struct app_checks *c, struct checked_vm *v, const 
 }
 
 /* Adds or updates the VM's record. If memory runs out, the VM is not checked. */
-static void track(struct app_checks *c, const struct vm *vm)
+static void track_vm(struct app_checks *c, const struct vm *vm)
 {
-    struct checked_vm *v = find(c, vm->uuid), *more;
+    struct checked_vm *v = find_checked_vm(c, vm->uuid), *more;
     uint64_t check = name_hash(vm->set.check);
 
     if (v == NULL && (more = realloc(c->vm, (c->n + 1) * sizeof *more)) != NULL) {
@@ -63,19 +63,19 @@ static void track(struct app_checks *c, const struct vm *vm)
     }
 }
 
-static void take_stock(struct app_checks *c)
+static void update_vm_list(struct app_checks *c)
 {
     unsigned n;
-    struct vm *const *here = state_on(c->replica->st, c->base->cfg.self, &n);
+    struct vm *const *here = state_on(c->local->st, c->base->cfg.self, &n);
 
     for (unsigned i = c->n; i-- > 0;) {
-        if (!is_checked(c, state_vm_by_uuid(c->replica->st, c->vm[i].uuid))) {
+        if (!needs_app_check(c, state_vm_by_uuid(c->local->st, c->vm[i].uuid))) {
             c->vm[i] = c->vm[--c->n];
         }
     }
     for (unsigned i = 0; i < n; i++) {
-        if (is_checked(c, here[i])) {
-            track(c, here[i]);
+        if (needs_app_check(c, here[i])) {
+            track_vm(c, here[i]);
         }
     }
 }
@@ -89,7 +89,7 @@ static uint64_t interval_ms(const struct vm *vm)
     return awaited && vm->set.check_interval_ms > AWAITED_MS ? AWAITED_MS : vm->set.check_interval_ms;
 }
 
-static void probe(struct app_checks *c)
+static void start_probes(struct app_checks *c)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "checks", .timeout_ms = RUN_MS};
     char list[PROBED_MAX * (sizeof c->vm->uuid + APP_CHECK_SIZE + 1)] = "";
@@ -99,7 +99,7 @@ static void probe(struct app_checks *c)
 
     for (unsigned i = 0, probed = 0; i < c->n && r != NULL; i++) {
         struct checked_vm *v = &c->vm[i];
-        const struct vm *vm = state_vm_by_uuid(c->replica->st, v->uuid);
+        const struct vm *vm = state_vm_by_uuid(c->local->st, v->uuid);
 
         /* VMs that are nearly due are included, so that one agent run serves many. */
         v->probing = probed < PROBED_MAX &&
@@ -112,7 +112,7 @@ static void probe(struct app_checks *c)
         }
     }
     if (r != NULL) {
-        c->index = c->replica->applied;
+        c->index = c->local->applied;
         params_put(&param, VM_PARAM(checks), "%s", list);
         if (run_agent(c->runs, r, &spec, &param) != 0) {
             run_free(c->runs, r);
@@ -127,18 +127,18 @@ static void app_checks_consider(void *module)
     if (c->base->now < c->next_ms) {
         return;
     }
-    take_stock(c);
+    update_vm_list(c);
     c->next_ms = NEVER;
     for (unsigned i = 0; i < c->n; i++) {
         const struct checked_vm *v = &c->vm[i];
         uint64_t due =
-            v->probed_ms != 0 ? v->probed_ms + interval_ms(state_vm_by_uuid(c->replica->st, v->uuid)) : 0;
+            v->probed_ms != 0 ? v->probed_ms + interval_ms(state_vm_by_uuid(c->local->st, v->uuid)) : 0;
 
         c->next_ms = due < c->next_ms ? due : c->next_ms;
     }
     if (c->next_ms <= c->base->now) {
         c->next_ms = c->base->now + SOON_MS;
-        probe(c);
+        start_probes(c);
     }
 }
 
@@ -164,17 +164,18 @@ void app_checks_volume_works(struct app_checks *c, const char *volume)
 {
     for (unsigned i = 0; i < c->n; i++) {
         struct checked_vm *v = &c->vm[i];
-        const struct vm *vm = v->doubted != 0 ? state_vm_by_uuid(c->replica->st, v->uuid) : NULL;
+        const struct vm *vm = v->doubted != 0 ? state_vm_by_uuid(c->local->st, v->uuid) : NULL;
 
         for (unsigned k = 0; vm != NULL && k < vm->disks; k++) {
-            const struct volume *on = vm_volume(c->replica->st, vm->disk[k]);
+            const struct volume *on = vm_volume(c->local->st, vm->disk[k]);
 
             v->doubted &= on == NULL || strcmp(on->name, volume) == 0 ? ~(UINT64_C(1) << k) : UINT64_MAX;
         }
     }
 }
 
-static void report(struct app_checks *c, const struct vm *vm, enum check_state state, const char *answer)
+static void report_check_state(struct app_checks *c, const struct vm *vm, enum check_state state,
+                               const char *answer)
 {
     struct event e;
 
@@ -195,11 +196,12 @@ static void report(struct app_checks *c, const struct vm *vm, enum check_state s
 
 static void count_failure(struct app_checks *c, struct checked_vm *v, const struct vm *vm, const char *answer)
 {
-    const char *fault = app_check_host_fault(c->replica->st, vm);
+    const char *fault = app_check_host_fault(c->local->st, vm);
 
     if (fault != NULL || vm->op != 0) {
         begin_grace(c, v, vm); /* the guest needs time to recover afterwards */
-        report(c, vm, CHECK_UNKNOWN, fault != NULL ? fault : "an operation on the VM is in progress");
+        report_check_state(c, vm, CHECK_UNKNOWN,
+                           fault != NULL ? fault : "an operation on the VM is in progress");
         return;
     }
     if (v->probed_ms < v->grace_ms) {
@@ -210,21 +212,21 @@ static void count_failure(struct app_checks *c, struct checked_vm *v, const stru
     }
     /* A hung volume is not known to be lost until its own check times out, so check it now (G3). */
     if (v->doubted != 0) {
-        volumes_doubt(c->volumes, vm);
+        volumes_check_for_vm(c->volumes, vm);
     }
     if (v->failures >= vm->set.check_failures && v->storage_worked) {
-        report(c, vm, CHECK_FAILED, answer);
+        report_check_state(c, vm, CHECK_FAILED, answer);
     }
 }
 
-static void take_result(struct app_checks *c, const char *line)
+static void handle_check_line(struct app_checks *c, const char *line)
 {
     char uuid[40], word[16], answer[sizeof((struct vm *)0)->check.answer] = "";
     struct checked_vm *v =
-        sscanf(line, "check %39s %15s %159[ -~]", uuid, word, answer) >= 2 ? find(c, uuid) : NULL;
-    const struct vm *vm = v != NULL && v->probing ? state_vm_by_uuid(c->replica->st, uuid) : NULL;
+        sscanf(line, "check %39s %15s %159[ -~]", uuid, word, answer) >= 2 ? find_checked_vm(c, uuid) : NULL;
+    const struct vm *vm = v != NULL && v->probing ? state_vm_by_uuid(c->local->st, uuid) : NULL;
 
-    if (!is_checked(c, vm) || vm->changed != v->changed || name_hash(vm->set.check) != v->check) {
+    if (!needs_app_check(c, vm) || vm->changed != v->changed || name_hash(vm->set.check) != v->check) {
         return;
     }
     v->probing = false;
@@ -233,7 +235,7 @@ static void take_result(struct app_checks *c, const char *line)
         return;
     }
     v->failures = 0;
-    report(c, vm, strcmp(word, "passed") == 0 ? CHECK_PASSED : CHECK_UNKNOWN, answer);
+    report_check_state(c, vm, strcmp(word, "passed") == 0 ? CHECK_PASSED : CHECK_UNKNOWN, answer);
 }
 
 static void app_checks_done(void *module, struct run *r, const struct run_result *res)
@@ -243,7 +245,7 @@ static void app_checks_done(void *module, struct run *r, const struct run_result
     size_t len;
 
     while (res->started && (line = output_line(&at, &len)) != NULL) {
-        take_result(c, line);
+        handle_check_line(c, line);
     }
     run_free(c->runs, r);
 }

@@ -25,7 +25,7 @@ struct checked_vm {
 
 struct app_checks {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
     struct volumes *volumes;

@@ -12,7 +12,7 @@ void firmware_fini(struct firmware *f)
 }
 
 /* Returns true if the VM has a firmware directory, which is recognized by the UUID in its path. */
-static bool has_folder(const struct vm *vm)
+static bool has_firmware_dir(const struct vm *vm)
 {
     for (unsigned i = 0; i < vm->disks; i++) {
         const char *at = strstr(vm->disk[i], "/firmware/");
@@ -24,17 +24,17 @@ static bool has_folder(const struct vm *vm)
     return false;
 }
 
-bool firmware_waits(struct firmware *f, const struct vm *vm)
+bool firmware_copy_is_pending(struct firmware *f, const struct vm *vm)
 {
     struct params param = {0};
     struct run *r;
 
     /* Once the cluster has started a VM, its volume has the current state and the hosts' copies are older. */
-    if (vm->abroad != ABROAD_NO || vm->owner != 0 || vm->claims != 0 || !has_folder(vm) ||
+    if (vm->abroad != ABROAD_NO || vm->owner != 0 || vm->claims != 0 || !has_firmware_dir(vm) ||
         noted_get(&f->looked, vm->uuid) != 0) {
         return false;
     }
-    r = runs_touch(f->runs, vm->uuid) ? NULL : run_new(f->runs, RUN_FIRMWARE);
+    r = runs_may_have_changed_vm(f->runs, vm->uuid) ? NULL : run_new(f->runs, RUN_FIRMWARE);
     if (r != NULL) {
         if (run_vm_agent(f->runs, r, vm, "firmware", GATHER_MS, &param) != 0) {
             run_free(f->runs, r);
@@ -44,10 +44,10 @@ bool firmware_waits(struct firmware *f, const struct vm *vm)
 }
 
 /* Drops the records of VMs that are no longer new. */
-static void forget(struct firmware *f)
+static void drop_old_records(struct firmware *f)
 {
     for (unsigned i = f->looked.vms; i-- > 0;) {
-        const struct vm *vm = state_vm_by_uuid(f->replica->st, f->looked.vm[i].uuid);
+        const struct vm *vm = state_vm_by_uuid(f->local->st, f->looked.vm[i].uuid);
 
         if (vm == NULL || (vm->unseen & NODE_BIT(f->base->cfg.self)) == 0) {
             f->looked.vm[i] = f->looked.vm[--f->looked.vms];
@@ -63,7 +63,7 @@ void firmware_done(struct firmware *f, struct run *r, const struct run_result *r
                  "volume failed: %s",
                  r->uuid, res->reason);
     } else {
-        forget(f);
+        drop_old_records(f);
         noted_put(&f->looked, r->uuid, 1);
     }
     run_free(f->runs, r);

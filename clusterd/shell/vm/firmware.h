@@ -13,14 +13,14 @@
 
 struct firmware {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct runs *runs;
     struct noted looked; /* the new VMs that this node has handled */
 };
 
 void firmware_fini(struct firmware *f);
 /* Returns true if this node has yet to copy the VM's firmware state, and starts the copy if possible. */
-bool firmware_waits(struct firmware *f, const struct vm *vm);
+bool firmware_copy_is_pending(struct firmware *f, const struct vm *vm);
 void firmware_done(struct firmware *f, struct run *r, const struct run_result *res);
 
 #endif

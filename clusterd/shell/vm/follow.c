@@ -15,13 +15,13 @@ void follow_fini(struct follow *d)
 /* Returns a nonzero key for a revision and a definition that are known to match. */
 static uint64_t settled_key(const struct follow *d, uint64_t rev, struct hash xml)
 {
-    uint64_t key = (rev ^ xml.lo) + d->replica->st->level; /* a higher level may record more */
+    uint64_t key = (rev ^ xml.lo) + d->local->st->level; /* a higher level may record more */
 
     return key != 0 ? key : 1;
 }
 
 /* Drops the records of VMs that are no longer on this host. */
-static void forget(struct follow *d, const struct listing *list)
+static void drop_absent_vms(struct follow *d, const struct listing *list)
 {
     for (unsigned i = d->settled.vms; i-- > 0;) {
         if (listing_obs(list, d->settled.vm[i].uuid) == OBS_ABSENT) {
@@ -30,7 +30,7 @@ static void forget(struct follow *d, const struct listing *list)
     }
 }
 
-static bool is_asked(const struct follow *d, const struct vm *vm)
+static bool is_being_compared(const struct follow *d, const struct vm *vm)
 {
     for (const struct run *r = d->runs->first; r != NULL; r = r->next) {
         if (r->purpose == RUN_FOLLOW && strcmp(r->job.subject, vm->name) == 0) {
@@ -40,7 +40,7 @@ static bool is_asked(const struct follow *d, const struct vm *vm)
     return false;
 }
 
-static void ask(struct follow *d, const struct vm *vm, uint64_t rev)
+static void start_comparison(struct follow *d, const struct vm *vm, uint64_t rev)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "disks", .timeout_ms = AGENT_LOOK_MS};
     struct run *r = run_new(d->runs, RUN_FOLLOW);
@@ -50,26 +50,26 @@ static void ask(struct follow *d, const struct vm *vm, uint64_t rev)
         return;
     }
     r->rev = rev;
-    run_whole(d->runs, r, vm, &spec, &param);
-    run_vm_look(d->runs, r, vm, &spec, &param);
+    run_put_compare_params(d->runs, r, vm, &spec, &param);
+    run_vm_read_only(d->runs, r, vm, &spec, &param);
 }
 
 /* VMs with a running job are compared too, because a live migration can take half an hour and its source
  * may crash meanwhile. */
 void follow_consider(struct follow *d, const struct listing *list)
 {
-    if (d->replica->st->level < event_level(EV_VM_DISKS)) {
+    if (d->local->st->level < event_level(EV_VM_DISKS)) {
         return;
     }
-    forget(d, list);
+    drop_absent_vms(d, list);
     for (unsigned i = 0; i < list->n; i++) {
-        const struct vm *vm =
-            list->vm[i].rev != 0 ? state_vm_by_uuid(d->replica->st, list->vm[i].uuid) : NULL;
+        const struct vm *vm = list->vm[i].rev != 0 ? state_vm_by_uuid(d->local->st, list->vm[i].uuid) : NULL;
         const struct claim *c = vm != NULL ? vm_claim(vm, d->base->cfg.self) : NULL;
 
-        if (c != NULL && (c->obs == OBS_RUNNING || list->vm[i].obs == OBS_RUNNING) && !is_asked(d, vm) &&
+        if (c != NULL && (c->obs == OBS_RUNNING || list->vm[i].obs == OBS_RUNNING) &&
+            !is_being_compared(d, vm) &&
             noted_get(&d->settled, vm->uuid) != settled_key(d, list->vm[i].rev, vm->xml_hash)) {
-            ask(d, vm, list->vm[i].rev);
+            start_comparison(d, vm, list->vm[i].rev);
         }
     }
 }
@@ -99,7 +99,7 @@ static bool unescape(struct buf *b, const char *text, size_t len)
 
 /* Moves the collected XML into the event. `value` is the size that the agent reported, which detects
  * truncation. Size 0 leaves the event's text NULL. */
-static int take_text(struct event *e, struct buf *xml, const char *value)
+static int finish_xml_text(struct event *e, struct buf *xml, const char *value)
 {
     size_t size = strtoul(value, NULL, 10); /* 0 for the value "as defined" */
     int rc = xml->len != size ? RC_CORRUPT : 0;
@@ -133,11 +133,11 @@ static int read_output(const char *output, struct event *e, struct event *next)
             snprintf(e->why, sizeof e->why, "%.*s", (int)len, value);
             of = e; /* a stop reports again, for files moved after QEMU exited (D4) */
         } else if ((value = line_value(line, &len, RESULT_disks)) != NULL) {
-            rc = take_text(e, &xml, value);
+            rc = finish_xml_text(e, &xml, value);
             of = next;
             told = true;
         } else if ((value = line_value(line, &len, RESULT_next)) != NULL) {
-            rc = take_text(next, &xml, value);
+            rc = finish_xml_text(next, &xml, value);
         } else {
             rc = line_copy(line, len, TO_DEFINITION, of);
         }
@@ -148,7 +148,7 @@ static int read_output(const char *output, struct event *e, struct event *next)
 }
 
 /* Returns true if the need for a restart differs from the state, or the VM has never been compared. */
-static bool has_news(const struct vm *vm, const struct event *e)
+static bool restart_status_changed(const struct vm *vm, const struct event *e)
 {
     const char *restart = event_get(e, "restart");
 
@@ -173,7 +173,8 @@ static int put_definition(struct event *e, const struct vm *vm)
 
 /* Proposes the updated pending edit. It goes before the current definition, so that the edit never lacks
  * the change. */
-static int tell_next(struct follow *d, const struct run *r, const struct vm *vm, struct event *next)
+static int propose_pending_edit(struct follow *d, const struct run *r, const struct vm *vm,
+                                struct event *next)
 {
     char hash[33];
     int rc;
@@ -186,10 +187,11 @@ static int tell_next(struct follow *d, const struct run *r, const struct vm *vm,
 }
 
 /* Proposes the changes, if there are any. */
-static int tell(struct follow *d, struct run *r, const struct vm *vm, struct event *e, struct event *next)
+static int propose_changes(struct follow *d, struct run *r, const struct vm *vm, struct event *e,
+                           struct event *next)
 {
     const struct hash zero = {0, 0};
-    bool news = d->replica->st->level >= 3 && has_news(vm, e);
+    bool news = d->local->st->level >= 3 && restart_status_changed(vm, e);
     char hash[33];
     int rc = 0;
 
@@ -200,7 +202,7 @@ static int tell(struct follow *d, struct run *r, const struct vm *vm, struct eve
         rc = put_definition(e, vm);
     }
     if (rc == 0 && next->text != NULL) {
-        rc = tell_next(d, r, vm, next);
+        rc = propose_pending_edit(d, r, vm, next);
     } else if (rc == 0 && event_get(e, "next_is") != NULL) {
         hash_hex(r->next_hash, hash);
         rc = event_put(e, "next", hash);
@@ -216,9 +218,9 @@ static void begin_event(const struct follow *d, const struct run *r, const struc
     snprintf(e->subject, sizeof e->subject, "%s", vm->name);
 }
 
-int follow_told(struct follow *d, struct run *r, const char *output)
+int follow_report_changes(struct follow *d, struct run *r, const char *output)
 {
-    const struct state *st = d->replica->st;
+    const struct state *st = d->local->st;
     const struct vm *vm =
         r->purpose == RUN_FOLLOW ? state_vm(st, r->job.subject) : state_vm_by_uuid(st, r->uuid);
     struct event e, next;
@@ -230,7 +232,7 @@ int follow_told(struct follow *d, struct run *r, const char *output)
     begin_event(d, r, vm, &e);
     begin_event(d, r, vm, &next);
     rc = read_output(output, &e, &next);
-    rc = rc == 0 ? tell(d, r, vm, &e, &next) : rc;
+    rc = rc == 0 ? propose_changes(d, r, vm, &e, &next) : rc;
     if (rc != 0 && rc != RC_NOT_FOUND) {
         base_log(d->base, LOG_L_ERROR,
                  "VM '%s' was changed while running (%s), but its stored definition cannot be updated (%s); "
@@ -243,7 +245,7 @@ int follow_told(struct follow *d, struct run *r, const char *output)
 }
 
 /* Reports a snapshot problem as a cluster event, or only in this node's log if that is not possible. */
-static void tell_all(struct follow *d, const struct run *r, const char *text, int len)
+static void report_snapshot_event(struct follow *d, const struct run *r, const char *text, int len)
 {
     char said[TEXT_SIZE];
     struct event e;
@@ -252,7 +254,7 @@ static void tell_all(struct follow *d, const struct run *r, const char *text, in
     event_init(&e, EV_VM_SNAPSHOTS);
     e.node = d->base->cfg.self;
     snprintf(e.subject, sizeof e.subject, "%s", r->job.subject);
-    if (d->replica->st->level < event_level(e.kind) || event_set_text(&e, said) != 0 ||
+    if (d->local->st->level < event_level(e.kind) || event_set_text(&e, said) != 0 ||
         propose(d->proposals, &e, 0) != 0) {
         base_log(d->base, LOG_L_WARNING, "VM '%s': %s", r->job.subject, said);
     }
@@ -260,7 +262,7 @@ static void tell_all(struct follow *d, const struct run *r, const char *text, in
 }
 
 /* Handles the agent's messages about the VM's snapshots. Returns false if the agent asks to be run again. */
-static bool hear_of_snapshots(struct follow *d, const struct run *r, const char *output)
+static bool handle_snapshot_output(struct follow *d, const struct run *r, const char *output)
 {
     const char *line, *value;
     bool done = true;
@@ -268,7 +270,7 @@ static bool hear_of_snapshots(struct follow *d, const struct run *r, const char 
 
     while ((line = output_line(&output, &len)) != NULL) {
         if ((value = line_value(line, &len, RESULT_event)) != NULL) {
-            tell_all(d, r, value, (int)len);
+            report_snapshot_event(d, r, value, (int)len);
         } else if ((value = line_value(line, &len, RESULT_note)) != NULL) {
             base_log(d->base, LOG_L_WARNING, "VM '%s': %.*s", r->job.subject, (int)len, value);
         } else if (line_value(line, &len, RESULT_again) != NULL) {
@@ -293,7 +295,7 @@ static bool report_blocker(struct follow *d, const struct run *r, const struct v
     char text[TEXT_SIZE] = "";
 
     (void)output_value(output, RESULT_blocker, text, sizeof text);
-    if (d->replica->st->level < event_level(e.kind) || strcmp(text, vm->blocker) == 0) {
+    if (d->local->st->level < event_level(e.kind) || strcmp(text, vm->blocker) == 0) {
         return true;
     }
     if (vm->claims == 1 && propose_about(d->proposals, vm->name, &e, text[0] != '\0' ? text : NULL) != 0) {
@@ -304,10 +306,10 @@ static bool report_blocker(struct follow *d, const struct run *r, const struct v
 
 void follow_done(struct follow *d, struct run *r, const struct run_result *res)
 {
-    const struct vm *vm = state_vm(d->replica->st, r->job.subject);
+    const struct vm *vm = state_vm(d->local->st, r->job.subject);
 
     bool ended = vm == NULL || (res->started && res->code == 7); /* 7 is OCF_NOT_RUNNING */
-    bool done = hear_of_snapshots(d, r, res->output);
+    bool done = handle_snapshot_output(d, r, res->output);
 
     if (!ended && (!res->started || res->timed_out || res->code != 0)) {
         base_log(
@@ -315,8 +317,8 @@ void follow_done(struct follow *d, struct run *r, const struct run_result *res)
             "cannot check whether the running VM '%s' still matches the domain XML stored in the cluster: %s",
             vm->name, res->reason);
     } else if (!ended && is_outdated(r, vm)) {
-        ask(d, vm, r->rev);
-    } else if (!ended && follow_told(d, r, res->output) == 0 && done &&
+        start_comparison(d, vm, r->rev);
+    } else if (!ended && follow_report_changes(d, r, res->output) == 0 && done &&
                report_blocker(d, r, vm, res->output)) {
         noted_put(&d->settled, vm->uuid, settled_key(d, r->rev, r->xml_hash));
     }

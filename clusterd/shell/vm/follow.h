@@ -18,7 +18,7 @@
 
 struct follow {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
     /* For each VM that matches its definition: a key made of its revision and that definition's hash. */
@@ -30,7 +30,7 @@ void follow_fini(struct follow *d);
 void follow_consider(struct follow *d, const struct listing *list);
 /* Proposes the definition changes in an agent's output. Returns 0, RC_NOT_FOUND if the output does not
  * describe the definition, or another error. */
-int follow_told(struct follow *d, struct run *r, const char *output);
+int follow_report_changes(struct follow *d, struct run *r, const char *output);
 void follow_done(struct follow *d, struct run *r, const struct run_result *res);
 
 #endif

@@ -10,14 +10,14 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define AGENT_CHANNEL "org.qemu.guest_agent." /* the channel's name in the domain XML */
-#define FRESH_MS      300000 /* a guest boots within this time, so its agent is polled often */
-#define OFTEN_MS      2000
-#define SOON_MS       1000  /* delay after an entry that may have brought a VM here */
-#define SILENT_LOOKS  3     /* consecutive silent checks for a hang, in addition to guest_hang_ms */
-#define ASKED_MAX     64    /* maximum guests per run of the agent */
-#define ASK_MS        90000 /* the run's timeout; libvirt allows 5 s per guest, five at a time */
-#define BY_ITSELF     5     /* packets per second that a hung guest's kernel may send (ARP, ping) */
+#define AGENT_CHANNEL      "org.qemu.guest_agent." /* the channel's name in the domain XML */
+#define FRESH_MS           300000 /* a guest boots within this time, so its agent is polled often */
+#define OFTEN_MS           2000
+#define SOON_MS            1000  /* delay after an entry that may have brought a VM here */
+#define SILENT_CHECKS      3     /* consecutive silent checks for a hang, in addition to guest_hang_ms */
+#define ASKED_MAX          64    /* maximum guests per run of the agent */
+#define ASK_MS             90000 /* the run's timeout; libvirt allows 5 s per guest, five at a time */
+#define IDLE_PACKETS_PER_S 5     /* packets per second that a hung guest's kernel may send (ARP, ping) */
 
 static void guests_fini(void *module)
 {
@@ -28,7 +28,7 @@ static void guests_fini(void *module)
 
 /* ---- tracking this node's VMs ---- */
 
-static struct guest_seen *find(const struct guests *g, const char *uuid)
+static struct guest_seen *find_guest(const struct guests *g, const char *uuid)
 {
     for (unsigned i = 0; i < g->n; i++) {
         if (strcmp(g->seen[i].uuid, uuid) == 0) {
@@ -46,9 +46,9 @@ static const struct claim *runs_here(const struct guests *g, const struct vm *vm
 }
 
 /* Adds or updates the guest's record. If memory runs out, the guest is not checked. */
-static void note(struct guests *g, const struct vm *vm, const struct claim *c)
+static void track_guest(struct guests *g, const struct vm *vm, const struct claim *c)
 {
-    struct guest_seen *v = find(g, vm->uuid), *more;
+    struct guest_seen *v = find_guest(g, vm->uuid), *more;
 
     if (v == NULL && (more = realloc(g->seen, (g->n + 1) * sizeof *more)) != NULL) {
         g->seen = more;
@@ -73,9 +73,9 @@ static void note(struct guests *g, const struct vm *vm, const struct claim *c)
     }
 }
 
-static void take_stock(struct guests *g)
+static void update_guest_list(struct guests *g)
 {
-    const struct state *st = g->replica->st;
+    const struct state *st = g->local->st;
     unsigned n;
     struct vm *const *here = state_on(st, g->base->cfg.self, &n);
 
@@ -88,26 +88,28 @@ static void take_stock(struct guests *g)
         const struct claim *c = runs_here(g, here[i]);
 
         if (c != NULL) {
-            note(g, here[i], c);
+            track_guest(g, here[i], c);
         }
     }
 }
 
 /* ---- checking ---- */
 
-static uint64_t pause_ms(const struct guests *g, const struct guest_seen *v)
+static uint64_t guest_poll_interval_ms(const struct guests *g, const struct guest_seen *v)
 {
     return (!v->answered || v->awaited) && g->base->now < v->came_ms + FRESH_MS
                ? OFTEN_MS
-               : g->replica->st->opt.guest_hang_ms / 4;
+               : g->local->st->opt.guest_hang_ms / 4;
 }
 
 static uint64_t due_ms(const struct guests *g, const struct guest_seen *v)
 {
-    return !v->has_agent ? NEVER : v->asked_ms != 0 ? v->asked_ms + pause_ms(g, v) : g->base->now;
+    return !v->has_agent      ? NEVER
+           : v->asked_ms != 0 ? v->asked_ms + guest_poll_interval_ms(g, v)
+                              : g->base->now;
 }
 
-static void ask(struct guests *g)
+static void start_guest_checks(struct guests *g)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "guests", .timeout_ms = ASK_MS};
     char list[ASKED_MAX * sizeof g->seen->uuid + 1] = "";
@@ -122,14 +124,14 @@ static void ask(struct guests *g)
     for (unsigned i = 0; i < g->n && asked < ASKED_MAX; i++) {
         struct guest_seen *v = &g->seen[i];
 
-        if (v->has_agent &&
-            due_ms(g, v) <= g->base->now + pause_ms(g, v) / 2) { /* include guests that are nearly due */
+        if (v->has_agent && due_ms(g, v) <= g->base->now + guest_poll_interval_ms(g, v) /
+                                                               2) { /* include guests that are nearly due */
             len += (size_t)snprintf(list + len, sizeof list - len, "%s ", v->uuid);
             v->asked_ms = g->base->now;
             asked++;
         }
     }
-    g->index = g->replica->applied;
+    g->index = g->local->applied;
     params_put(&param, VM_PARAM(guests), "%s", list);
     if (run_agent(g->runs, r, &spec, &param) != 0) {
         run_free(g->runs, r);
@@ -145,7 +147,7 @@ static void guests_consider(void *module)
     if (g->base->now < g->look_ms) {
         return;
     }
-    take_stock(g);
+    update_guest_list(g);
     for (unsigned i = 0; i < g->n; i++) {
         uint64_t due = due_ms(g, &g->seen[i]);
 
@@ -154,7 +156,7 @@ static void guests_consider(void *module)
     g->look_ms = next;
     if (next <= g->base->now) {
         g->look_ms = g->base->now + SOON_MS;
-        ask(g);
+        start_guest_checks(g);
     }
 }
 
@@ -180,16 +182,16 @@ static void guests_applied(void *module, const struct event *e)
 /* ---- results ---- */
 
 /* One guest's line in the agent's output. */
-struct guest_word {
+struct guest_sample {
     char word[16];
     uint64_t done, sent, picture;
 };
 
 /* Returns true if a guest with a silent agent shows disk, network or display activity. */
-static bool does_something(struct guest_seen *v, const struct guest_word *w, uint64_t now)
+static bool shows_activity(struct guest_seen *v, const struct guest_sample *w, uint64_t now)
 {
     bool new_picture = w->picture != v->picture[0] && w->picture != v->picture[1];
-    bool sends = w->sent - v->sent > BY_ITSELF * ((now - v->sent_ms) / 1000 + 1);
+    bool sends = w->sent - v->sent > IDLE_PACKETS_PER_S * ((now - v->sent_ms) / 1000 + 1);
     bool does = w->done != v->done || sends || new_picture;
 
     v->done = w->done;
@@ -202,8 +204,8 @@ static bool does_something(struct guest_seen *v, const struct guest_word *w, uin
     return does;
 }
 
-static enum guest_state judge(struct guests *g, struct guest_seen *v, const struct vm *vm,
-                              const struct guest_word *w)
+static enum guest_state assess_guest(struct guests *g, struct guest_seen *v, const struct vm *vm,
+                                     const struct guest_sample *w)
 {
     bool answers = strcmp(w->word, "answers") == 0, silent = strcmp(w->word, "silent") == 0;
     bool closed = !answers && !silent, was_closed = v->closed;
@@ -211,7 +213,7 @@ static enum guest_state judge(struct guests *g, struct guest_seen *v, const stru
     v->closed = closed;
     v->answers = answers;
     v->answered = (v->answered || answers) && !(closed && was_closed);
-    if (!silent || does_something(v, w, g->base->now)) {
+    if (!silent || shows_activity(v, w, g->base->now)) {
         v->lived_ms = g->base->now;
         v->silent = 0;
         return answers                                    ? GUEST_ANSWERS
@@ -219,13 +221,14 @@ static enum guest_state judge(struct guests *g, struct guest_seen *v, const stru
                                                           : (enum guest_state)vm->guest;
     }
     v->silent++;
-    return v->answered && v->silent >= SILENT_LOOKS &&
-                   g->base->now >= v->lived_ms + g->replica->st->opt.guest_hang_ms
+    return v->answered && v->silent >= SILENT_CHECKS &&
+                   g->base->now >= v->lived_ms + g->local->st->opt.guest_hang_ms
                ? GUEST_HANGS
                : (enum guest_state)vm->guest;
 }
 
-static void tell(struct guests *g, const struct guest_seen *v, const struct vm *vm, enum guest_state is)
+static void report_guest_state(struct guests *g, const struct guest_seen *v, const struct vm *vm,
+                               enum guest_state is)
 {
     char text[200];
     const struct event e = {.kind = EV_VM_GUEST, .index = g->index, .num = is};
@@ -250,7 +253,7 @@ static void guests_done(void *module, struct run *r, const struct run_result *re
     size_t len;
 
     while (res->started && (line = output_line(&at, &len)) != NULL) {
-        struct guest_word w;
+        struct guest_sample w;
         char uuid[40];
         const struct vm *vm;
         struct guest_seen *v;
@@ -259,10 +262,10 @@ static void guests_done(void *module, struct run *r, const struct run_result *re
                    &w.picture) != 5) {
             continue;
         }
-        v = find(g, uuid);
-        vm = state_vm_by_uuid(g->replica->st, uuid);
+        v = find_guest(g, uuid);
+        vm = state_vm_by_uuid(g->local->st, uuid);
         if (v != NULL && runs_here(g, vm) != NULL && vm->op == 0 && vm->job == 0) {
-            tell(g, v, vm, judge(g, v, vm, &w));
+            report_guest_state(g, v, vm, assess_guest(g, v, vm, &w));
         }
     }
     run_free(g->runs, r);

@@ -30,7 +30,7 @@ struct guest_seen {
 
 struct guests {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
     struct guest_seen *seen; /* owned; one for each VM that runs here */

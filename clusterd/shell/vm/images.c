@@ -7,12 +7,12 @@
 #include "core/state_edit.h"
 #include "shell/run/agent_output.h"
 
-#define WATCH_MS     15000 /* finds a lost image within a minute, even if one run times out (D11) */
-#define AGENT_MS     20000
-#define SOON_MS      200
-#define LOOKS_AT_ONE 2
-#define NO_VM        "00000000-0000-0000-0000-000000000000"
-#define IMAGES_RETRY 2 /* marks a VM for the next round; real situation() values are odd */
+#define WATCH_MS           15000 /* finds a lost image within a minute, even if one run times out (D11) */
+#define AGENT_MS           20000
+#define SOON_MS            200
+#define EXAMINE_AGENTS_MAX 2
+#define NO_VM              "00000000-0000-0000-0000-000000000000"
+#define IMAGES_RETRY       2 /* marks a VM for the next round; real image_check_key() values are odd */
 
 static void images_fini(void *module)
 {
@@ -21,7 +21,7 @@ static void images_fini(void *module)
     noted_fini(&im->examined);
 }
 
-static void look_soon(struct image_watch *im)
+static void schedule_check(struct image_watch *im)
 {
     if (im->look_ms > im->base->now + SOON_MS) {
         im->look_ms = im->base->now + SOON_MS;
@@ -36,12 +36,12 @@ static bool runs_here(const struct image_watch *im, const struct vm *vm)
 
     return vm->claims == 1 && c->node == im->base->cfg.self && !c->half &&
            (c->obs == OBS_RUNNING || c->obs == OBS_PAUSED) &&
-           (vm_volumes_online(im->replica->st, vm) & NODE_BIT(c->node)) != 0;
+           (vm_volumes_online(im->local->st, vm) & NODE_BIT(c->node)) != 0;
 }
 
 /* Returns true if this node must record the final file times of a VM that stopped without a stop job and
  * stays off. The lowest node with the VM's volumes does that. */
-static bool is_sealed_here(const struct image_watch *im, const struct vm *vm)
+static bool must_seal_images(const struct image_watch *im, const struct vm *vm)
 {
     node_set nodes;
 
@@ -49,20 +49,20 @@ static bool is_sealed_here(const struct image_watch *im, const struct vm *vm)
         (vm->images.sealed && vm->images.launches == 0)) {
         return false;
     }
-    nodes = vm_volumes_online(im->replica->st, vm);
+    nodes = vm_volumes_online(im->local->st, vm);
     return (nodes & (~nodes + 1)) == NODE_BIT(im->base->cfg.self);
 }
 
 /* Returns a value that changes whenever the VM must be examined again, or 0 if this node is not
  * responsible for it. */
-static uint64_t situation(const struct image_watch *im, const struct vm *vm)
+static uint64_t image_check_key(const struct image_watch *im, const struct vm *vm)
 {
     uint64_t part[3] = {vm->xml_hash.lo, vm->images.changed, 0};
 
     if (runs_here(im, vm)) {
         part[1] = vm->claim[0].index;
         part[2] = noted_get(&im->follow->settled, vm->uuid);
-    } else if (!is_sealed_here(im, vm)) {
+    } else if (!must_seal_images(im, vm)) {
         return 0;
     }
     return hash_bytes((struct hash){0, 0}, part, sizeof part).lo | 1;
@@ -80,14 +80,14 @@ static unsigned count_runs(const struct image_watch *im, const char *subject)
     return n;
 }
 
-void images_put_time(const struct replica *r, uint64_t since, struct params *param)
+void images_put_time(const struct local_state *r, uint64_t since, struct params *param)
 {
     params_put(param, VM_PARAM(images_time), "%llu %llu %llu",
                (unsigned long long)r->base->cfg.session + r->renewals, (unsigned long long)r->applied,
                (unsigned long long)since);
 }
 
-static void examine(struct image_watch *im, const struct vm *vm)
+static void examine_vm_images(struct image_watch *im, const struct vm *vm)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS};
     struct run *r = run_new(im->runs, RUN_IMAGES);
@@ -99,23 +99,23 @@ static void examine(struct image_watch *im, const struct vm *vm)
     }
     images_list_record(vm, &list);
     if (vm->claims != 0) {
-        images_list_others(im->replica->st, vm, im->base->cfg.self, false, &list);
-        images_put_time(im->replica, 0, &param); /* cached results suffice, as each start checks again */
+        images_list_others(im->local->st, vm, im->base->cfg.self, false, &list);
+        images_put_time(im->local, 0, &param); /* cached results suffice, as each start checks again */
     }
     spec.images = image_list_text(&list);
     params_put(&param, VM_PARAM(image_check), "%s", vm->claims != 0 ? "running" : "stopped");
     if (list.failed) {
         base_fail(im->base, "out of memory");
     }
-    run_vm_look(im->runs, r, vm, &spec, &param);
+    run_vm_read_only(im->runs, r, vm, &spec, &param);
     buf_fini(&list);
 }
 
-static void watch(struct image_watch *im)
+static void watch_all_images(struct image_watch *im)
 {
     struct run_spec spec = {
         .agent = "VirtualMachine", .action = "images", .timeout_ms = AGENT_MS, .xml_uuid = NO_VM};
-    const struct state *st = im->replica->st;
+    const struct state *st = im->local->st;
     struct buf list = BUF_INIT;
     struct params param = {0};
     struct run *r;
@@ -141,7 +141,7 @@ static void watch(struct image_watch *im)
 /* Starts agents for the VMs that are due. Returns true if this node is responsible for any VM. */
 static bool examine_due(struct image_watch *im)
 {
-    const struct state *st = im->replica->st;
+    const struct state *st = im->local->st;
     unsigned n, unsealed;
     struct vm *const *candidate = state_on(st, im->base->cfg.self, &n);
     bool any = false;
@@ -154,19 +154,19 @@ static bool examine_due(struct image_watch *im)
     for (unsigned i = im->examined.vms; i-- > 0;) {
         const struct vm *vm = state_vm_by_uuid(st, im->examined.vm[i].uuid);
 
-        if (vm == NULL || situation(im, vm) == 0) {
+        if (vm == NULL || image_check_key(im, vm) == 0) {
             im->examined.vm[i] = im->examined.vm[--im->examined.vms];
         }
     }
     for (unsigned i = 0; i < n && !im->base->failed; i++) {
         const struct vm *vm = candidate[i];
-        uint64_t now = situation(im, vm), before = now != 0 ? noted_get(&im->examined, vm->uuid) : 0;
+        uint64_t now = image_check_key(im, vm), before = now != 0 ? noted_get(&im->examined, vm->uuid) : 0;
 
         any = any || now != 0;
         if (now != before && before != IMAGES_RETRY && vm->job == 0 && count_runs(im, vm->name) == 0 &&
-            count_runs(im, NULL) - count_runs(im, "") < LOOKS_AT_ONE) {
+            count_runs(im, NULL) - count_runs(im, "") < EXAMINE_AGENTS_MAX) {
             noted_put(&im->examined, vm->uuid, now);
-            examine(im, vm);
+            examine_vm_images(im, vm);
         }
     }
     return any;
@@ -186,7 +186,7 @@ static void images_consider(void *module)
         }
     }
     if (round && count_runs(im, "") == 0) {
-        watch(im);
+        watch_all_images(im);
     }
     im->look_ms = NEVER;
     if (!examine_due(im)) {
@@ -209,13 +209,13 @@ static void images_applied(void *module, const struct event *e)
     struct image_watch *im = module;
 
     (void)e;
-    look_soon(im);
+    schedule_check(im);
 }
 
 /* ---- the agent's output ---- */
 
-static void tell(struct image_watch *im, const struct run *r, const struct vm *vm, const char *record,
-                 bool sealed)
+static void report_image_record(struct image_watch *im, const struct run *r, const struct vm *vm,
+                                const char *record, bool sealed)
 {
     const struct event e = {.kind = EV_VM_IMAGES, .index = r->index, .num = sealed};
 
@@ -230,9 +230,9 @@ static void tell(struct image_watch *im, const struct run *r, const struct vm *v
 
 /* Proposes the image record in the output. Returns false if the record is incomplete, or the VM has
  * changed since the agent started. */
-static bool take_record(struct image_watch *im, const struct run *r, const char *output)
+static bool handle_image_record(struct image_watch *im, const struct run *r, const char *output)
 {
-    const struct vm *vm = state_vm(im->replica->st, r->job.subject);
+    const struct vm *vm = state_vm(im->local->st, r->job.subject);
     struct buf record = BUF_INIT;
     const char *line, *value;
     char end[16];
@@ -251,33 +251,33 @@ static bool take_record(struct image_watch *im, const struct run *r, const char 
     buf_u8(&record, 0);
     whole = !record.failed && record.len <= IMAGE_RECORD_MAX && image_list_is_valid((char *)record.data);
     if (whole) {
-        tell(im, r, vm, (const char *)record.data, strcmp(end, "stopped") == 0);
+        report_image_record(im, r, vm, (const char *)record.data, strcmp(end, "stopped") == 0);
     }
     buf_fini(&record);
     return whole;
 }
 
-void images_told(struct image_watch *im, const struct run *r, const struct run_result *res)
+void images_on_agent_done(struct image_watch *im, const struct run *r, const struct run_result *res)
 {
     if (r->purpose == RUN_FOLLOW) {
-        look_soon(im);
+        schedule_check(im);
     }
     /* Ignore the record of a failed start, which may not have opened the files. */
-    if (r->purpose == RUN_JOB && res->started && im->replica->st->level >= IMAGES_LEVEL &&
+    if (r->purpose == RUN_JOB && res->started && im->local->st->level >= IMAGES_LEVEL &&
         (!job_row(r->job.kind)->brings_up || (res->code == 0 && !res->timed_out))) {
-        (void)take_record(im, r, res->output);
+        (void)handle_image_record(im, r, res->output);
     }
 }
 
 static void images_done(void *module, struct run *r, const struct run_result *res)
 {
     struct image_watch *im = module;
-    const struct vm *vm = state_vm(im->replica->st, r->job.subject);
+    const struct vm *vm = state_vm(im->local->st, r->job.subject);
     const char *at = res->started ? res->output : "", *line, *value;
     char uuid[40];
     size_t len;
 
-    if (vm != NULL && !take_record(im, r, at)) {
+    if (vm != NULL && !handle_image_record(im, r, at)) {
         bool outdated = vm->images.changed > r->index || !hash_eq(vm->xml_hash, r->xml_hash);
 
         if (outdated) {
@@ -296,7 +296,7 @@ static void images_done(void *module, struct run *r, const struct run_result *re
             noted_drop(&im->examined, uuid);
         }
     }
-    look_soon(im);
+    schedule_check(im);
     run_free(im->runs, r);
 }
 

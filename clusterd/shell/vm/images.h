@@ -13,11 +13,11 @@
 
 struct image_watch {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
     const struct follow *follow;
-    struct noted examined; /* the value of situation() when each VM was last examined */
+    struct noted examined; /* the value of image_check_key() when each VM was last examined */
     uint64_t look_ms;      /* when to look for VMs that are due */
     uint64_t watch_ms;     /* when to compare all files with their records; NEVER without VMs */
 };
@@ -26,9 +26,9 @@ extern const struct probe images_probe;
 
 /* Call when any agent exits. Proposes the image record that a job's agent printed, before the job's
  * result. */
-void images_told(struct image_watch *im, const struct run *r, const struct run_result *res);
+void images_on_agent_done(struct image_watch *im, const struct run *r, const struct run_result *res);
 /* Adds the parameter that makes the agent read other VMs' disks, unless it has done so since journal entry
  * `since` (D10). */
-void images_put_time(const struct replica *r, uint64_t since, struct params *param);
+void images_put_time(const struct local_state *r, uint64_t since, struct params *param);
 
 #endif

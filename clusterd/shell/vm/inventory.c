@@ -5,25 +5,25 @@
 
 #include "core/state_edit.h"
 
-#define LOOK_MIN_MS  100  /* minimum interval of requested inventories */
-#define LOOK_BUSY_MS 1000 /* delay while jobs run, because their results report most changes */
-#define HANGS_MS     2000 /* an inventory that takes this long is blocked in libvirt */
-#define PAUSE_MIN_MS 1000
-#define PAUSE_MAX_MS 10000
+#define MIN_INTERVAL_MS 100  /* minimum interval of requested inventories */
+#define BUSY_DELAY_MS   1000 /* delay while jobs run, because their results report most changes */
+#define HANGS_MS        2000 /* an inventory that takes this long is blocked in libvirt */
+#define PAUSE_MIN_MS    1000
+#define PAUSE_MAX_MS    10000
 
 /* ---- taking an inventory ---- */
 
-static bool is_here(const struct inventory *inv, const struct job *j)
+static bool job_involves_this_node(const struct inventory *inv, const struct job *j)
 {
     return job_row(j->kind)->subject == OF_VM &&
            (j->node == inv->base->cfg.self || j->to == inv->base->cfg.self);
 }
 
 /* Returns true if any VM job runs on this node or targets it. */
-static bool is_busy(const struct inventory *inv)
+static bool has_vm_jobs(const struct inventory *inv)
 {
-    for (unsigned i = 0; i < inv->replica->st->jobs; i++) {
-        if (is_here(inv, &inv->replica->st->job[i])) {
+    for (unsigned i = 0; i < inv->local->st->jobs; i++) {
+        if (job_involves_this_node(inv, &inv->local->st->job[i])) {
             return true;
         }
     }
@@ -32,16 +32,16 @@ static bool is_busy(const struct inventory *inv)
 
 /* Returns true if this node has not reported its VMs in this term. The coordinator decides nothing about
  * them until then (C3). */
-static bool term_unsaid(const struct inventory *inv)
+static bool needs_first_report(const struct inventory *inv)
 {
-    const struct node *n = replica_self(inv->replica);
+    const struct node *n = local_state_self(inv->local);
 
     return n != NULL && (n->state == NODE_JOINING || n->state == NODE_ONLINE) &&
-           n->inventory_term != inv->replica->st->term;
+           n->inventory_term != inv->local->st->term;
 }
 
 /* Schedules another inventory after a growing delay, or resets the delay if `again` is false. */
-static void look_again(struct inventory *inv, bool again)
+static void schedule_retry(struct inventory *inv, bool again)
 {
     uint32_t pause = inv->pause_ms ? inv->pause_ms + PAUSE_MIN_MS : PAUSE_MIN_MS;
 
@@ -49,7 +49,7 @@ static void look_again(struct inventory *inv, bool again)
     inv->due_ms = again ? inv->base->now + inv->pause_ms : 0;
 }
 
-void inventory_ask(struct inventory *inv, bool at_once)
+void inventory_request(struct inventory *inv, bool at_once)
 {
     if (at_once || !inv->again) {
         inv->asked_ms = at_once ? 0 : inv->base->now;
@@ -60,10 +60,10 @@ void inventory_ask(struct inventory *inv, bool at_once)
 /* A new VM cannot start until each node has reported whether it runs there (C1). */
 static void ask_for_new_vm(struct inventory *inv, bool at_once)
 {
-    if (replica_adding_until_ms(inv->replica) != 0) {
+    if (local_state_bulk_add_end_ms(inv->local) != 0) {
         inv->deferred = true;
     } else {
-        inventory_ask(inv, at_once);
+        inventory_request(inv, at_once);
     }
 }
 
@@ -79,13 +79,13 @@ void inventory_start(struct inventory *inv)
     inv->runs->inventory = true;
     inv->runs->touches = 0;
     inv->again = inv->deferred = false;
-    inv->index = inv->replica->applied;
-    inv->term = inv->replica->st->term;
+    inv->index = inv->local->applied;
+    inv->term = inv->local->st->term;
     inv->last_ms = inv->base->now;
     params_put(&param, VM_PARAM(detail), "1");
-    if (lease_is_over(inv->lease)) { /* self-fencing cannot wait for a hung libvirt (S2) */
-        uint32_t least = replica_known(inv->replica)->opt.no_quorum_timeout_ms / 10;
-        uint32_t past = lease_past_ms(inv->lease);
+    if (lease_is_expired(inv->lease)) { /* self-fencing cannot wait for a hung libvirt (S2) */
+        uint32_t least = local_state_last_known(inv->local)->opt.no_quorum_timeout_ms / 10;
+        uint32_t past = lease_overdue_ms(inv->lease);
 
         spec.timeout_ms = past > least ? past : least;
         params_put(&param, VM_PARAM(marks), "1");
@@ -93,7 +93,7 @@ void inventory_start(struct inventory *inv)
     if (inv->base->cfg.libvirt_run_dir != NULL) {
         params_put(&param, VM_PARAM(libvirt_run_dir), "%s", inv->base->cfg.libvirt_run_dir);
     }
-    if (inventory_owed(inv)) {
+    if (inventory_has_unseen_vms(inv)) {
         params_put(&param, VM_PARAM(definitions), "1");
     }
     if (inv->ended[0] != '\0') {
@@ -102,7 +102,7 @@ void inventory_start(struct inventory *inv)
     if (run_agent(inv->runs, r, &spec, &param) != 0) {
         run_free(inv->runs, r);
         inv->runs->inventory = false;
-        look_again(inv, true);
+        schedule_retry(inv, true);
     }
 }
 
@@ -110,26 +110,26 @@ void inventory_start(struct inventory *inv)
  * retry delay if the last one was inconclusive, and otherwise at the regular interval. */
 static uint64_t due_ms(const struct inventory *inv)
 {
-    uint64_t regular = inv->last_ms + inv->replica->st->opt.monitor_interval_ms;
-    uint64_t deferred = inv->deferred ? replica_adding_until_ms(inv->replica) : NEVER;
+    uint64_t regular = inv->last_ms + inv->local->st->opt.monitor_interval_ms;
+    uint64_t deferred = inv->deferred ? local_state_bulk_add_end_ms(inv->local) : NEVER;
 
     regular = deferred < regular ? deferred : regular;
     if (inv->again) {
-        uint64_t asked = inv->asked_ms + (inv->asked_ms && is_busy(inv) ? LOOK_BUSY_MS : 0);
-        uint64_t at = inv->last_ms + LOOK_MIN_MS > asked ? inv->last_ms + LOOK_MIN_MS : asked;
+        uint64_t asked = inv->asked_ms + (inv->asked_ms && has_vm_jobs(inv) ? BUSY_DELAY_MS : 0);
+        uint64_t at = inv->last_ms + MIN_INTERVAL_MS > asked ? inv->last_ms + MIN_INTERVAL_MS : asked;
 
         return at < regular ? at : regular;
     }
     if (inv->pause_ms > 0) {
         return inv->due_ms < regular ? inv->due_ms : regular;
     }
-    return term_unsaid(inv) ? 0 : regular;
+    return needs_first_report(inv) ? 0 : regular;
 }
 
-bool inventory_owed(const struct inventory *inv)
+bool inventory_has_unseen_vms(const struct inventory *inv)
 {
     unsigned n;
-    struct vm *const *here = state_on(inv->replica->st, inv->base->cfg.self, &n);
+    struct vm *const *here = state_on(inv->local->st, inv->base->cfg.self, &n);
 
     for (unsigned i = 0; i < n; i++) {
         if ((here[i]->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
@@ -139,12 +139,12 @@ bool inventory_owed(const struct inventory *inv)
     return false;
 }
 
-static bool may_look(const struct inventory *inv)
+static bool may_start_inventory(const struct inventory *inv)
 {
-    if (inv->runs->inventory || (inv->base->leaving && !inventory_owed(inv))) {
+    if (inv->runs->inventory || (inv->base->leaving && !inventory_has_unseen_vms(inv))) {
         return false;
     }
-    if (replica_self(inv->replica) == NULL || !replica_is_current(inv->replica)) {
+    if (local_state_self(inv->local) == NULL || !local_state_is_current(inv->local)) {
         return false;
     }
     return !proposal_waits(inv->proposals, EV_INVENTORY) && !proposal_waits(inv->proposals, EV_VM_ENDED) &&
@@ -153,10 +153,10 @@ static bool may_look(const struct inventory *inv)
 
 /* Cancels checks during shutdown if this node has no VMs (N2). The exit waits for all programs, so a hung
  * libvirt would delay it until the host powers off and counts as lost. */
-static void cancel_looks(struct inventory *inv)
+static void cancel_checks_for_exit(struct inventory *inv)
 {
-    if (node_holds_vms(inv->replica->st, inv->base->cfg.self) || inventory_owed(inv) ||
-        lease_is_over(inv->lease)) {
+    if (node_holds_vms(inv->local->st, inv->base->cfg.self) || inventory_has_unseen_vms(inv) ||
+        lease_is_expired(inv->lease)) {
         return;
     }
     runs_cancel(inv->runs, RUN_FOLLOW);
@@ -168,41 +168,42 @@ static void cancel_looks(struct inventory *inv)
 void inventory_consider(struct inventory *inv)
 {
     if (inv->base->leaving) {
-        cancel_looks(inv);
+        cancel_checks_for_exit(inv);
     }
-    if (may_look(inv) && inv->base->now >= due_ms(inv)) {
+    if (may_start_inventory(inv) && inv->base->now >= due_ms(inv)) {
         inventory_start(inv);
     }
 }
 
 uint64_t inventory_next_ms(const struct inventory *inv)
 {
-    return may_look(inv) ? due_ms(inv) : NEVER;
+    return may_start_inventory(inv) ? due_ms(inv) : NEVER;
 }
 
 /* ---- reporting ---- */
 
 /* Returns true if a job or agent is working on the VM here, or is moving it here. The inventory then
  * proves nothing about the VM. */
-static bool is_at_work(const struct inventory *inv, const struct vm *vm)
+static bool vm_is_being_worked_on(const struct inventory *inv, const struct vm *vm)
 {
-    const struct job *j = vm->job != 0 ? state_job(inv->replica->st, vm->job) : NULL;
+    const struct job *j = vm->job != 0 ? state_job(inv->local->st, vm->job) : NULL;
 
-    return (j != NULL && is_here(inv, j)) || runs_touch(inv->runs, vm->uuid);
+    return (j != NULL && job_involves_this_node(inv, j)) || runs_may_have_changed_vm(inv->runs, vm->uuid);
 }
 
 /* Returns true if the VM's QEMU has exited, but its last writes may still be only in this host's page
  * cache (C4). */
-static bool left_writes(const struct inventory *inv, const struct listing *list, const struct vm *vm)
+static bool has_unflushed_writes(const struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
-    return listing_obs(list, vm->uuid) == OBS_ABSENT && writes_are_left(inv->writes, vm);
+    return listing_obs(list, vm->uuid) == OBS_ABSENT && writes_are_unflushed(inv->writes, vm);
 }
 
 /* Returns the state to report for the VM. It is unknown if the VM changed or an agent worked on it during
  * the inventory (C3). */
-static enum obs_state reported(const struct inventory *inv, const struct listing *list, const struct vm *vm)
+static enum obs_state state_to_report(const struct inventory *inv, const struct listing *list,
+                                      const struct vm *vm)
 {
-    if (vm->changed > inv->index || is_at_work(inv, vm) || left_writes(inv, list, vm)) {
+    if (vm->changed > inv->index || vm_is_being_worked_on(inv, vm) || has_unflushed_writes(inv, list, vm)) {
         return OBS_UNKNOWN;
     }
     return listing_obs(list, vm->uuid);
@@ -212,39 +213,39 @@ static enum obs_state reported(const struct inventory *inv, const struct listing
 static void consider_writes(struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     if (listing_obs(list, vm->uuid) != OBS_ABSENT) {
-        writes_forget(inv->writes, vm->uuid);
-    } else if (left_writes(inv, list, vm) && !is_at_work(inv, vm)) {
+        writes_invalidate_sync(inv->writes, vm->uuid);
+    } else if (has_unflushed_writes(inv, list, vm) && !vm_is_being_worked_on(inv, vm)) {
         writes_consider(inv->writes, vm);
     }
 }
 
 /* Returns true if the VM stopped unexpectedly and the cause is needed. Below feature level 3, it is needed
  * only if it determines the cluster's response. */
-static bool end_matters(const struct inventory *inv, const struct listing *list, const struct vm *vm)
+static bool stop_cause_is_needed(const struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, inv->base->cfg.self);
 
-    return c != NULL && c->obs != OBS_ABSENT && reported(inv, list, vm) == OBS_ABSENT &&
-           (inv->replica->st->level >= 3 ||
-            (vm->wanted == WANT_RUNNING && vm->op == vm_move_waits(inv->replica->st, vm) &&
+    return c != NULL && c->obs != OBS_ABSENT && state_to_report(inv, list, vm) == OBS_ABSENT &&
+           (inv->local->st->level >= 3 ||
+            (vm->wanted == WANT_RUNNING && vm->op == vm_move_waits(inv->local->st, vm) &&
              vm->set.on_guest_shutdown == 0));
 }
 
 /* Records the VMs whose cause of stopping the next inventory must query. Returns false if this inventory
  * has already queried them all. */
-static bool ask_for_ends(struct inventory *inv, const struct listing *list)
+static bool request_stop_causes(struct inventory *inv, const struct listing *list)
 {
     char all[sizeof inv->ended] = "";
     size_t len = 0;
     bool new = false;
     unsigned n;
-    struct vm *const *here = state_on(inv->replica->st, inv->base->cfg.self, &n);
+    struct vm *const *here = state_on(inv->local->st, inv->base->cfg.self, &n);
 
     for (unsigned i = 0; i < n; i++) {
         const struct vm *vm = here[i];
 
         /* The list may overflow, but so many simultaneous stops are not guest shutdowns. */
-        if (len + sizeof vm->uuid + sizeof vm->name < sizeof all && end_matters(inv, list, vm)) {
+        if (len + sizeof vm->uuid + sizeof vm->name < sizeof all && stop_cause_is_needed(inv, list, vm)) {
             new = new || strstr(inv->ended, vm->uuid) == NULL;
             len += (size_t)snprintf(all + len, sizeof all - len, "%s %s ", vm->uuid, vm->name);
         }
@@ -255,12 +256,12 @@ static bool ask_for_ends(struct inventory *inv, const struct listing *list)
 
 /* Reports why a VM has stopped. Returns false if the cause is unknown; the inventory then reports the VM
  * as absent. */
-static bool tell_end(struct inventory *inv, const struct listing *list, const struct vm *vm)
+static bool report_stop_cause(struct inventory *inv, const struct listing *list, const struct vm *vm)
 {
     const struct listed_vm *end = listing_ended(list, vm->uuid);
     struct event e;
 
-    if (end == NULL || inv->replica->st->level < 3) {
+    if (end == NULL || inv->local->st->level < 3) {
         return false;
     }
     event_init(&e, EV_VM_ENDED);
@@ -268,7 +269,7 @@ static bool tell_end(struct inventory *inv, const struct listing *list, const st
     e.index = inv->index;
     e.flags = inv->ends_vms ? EVF_FORCE : 0;
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
-    base_put(inv->base, &e, "cause", "%s", end->cause);
+    base_event_put(inv->base, &e, "cause", "%s", end->cause);
     if (event_set_text(&e, end->why) != 0 || propose(inv->proposals, &e, 0) != 0) {
         base_fail(inv->base, "cannot report to the cluster that VM '%s' has stopped", vm->name);
     }
@@ -280,7 +281,7 @@ static bool tell_end(struct inventory *inv, const struct listing *list, const st
  * Takes over a cluster VM that was started without clusterd, or that libvirt could start by autostart or
  * from its own definition (C3, S1). Every inventory checks this, so a failure is retried.
  */
-static void adopt(struct inventory *inv, const struct vm *vm)
+static void adopt_from_libvirt(struct inventory *inv, const struct vm *vm)
 {
     struct run *r = run_new(inv->runs, RUN_ADOPT);
     struct params param = {0};
@@ -297,10 +298,10 @@ static void adopt(struct inventory *inv, const struct vm *vm)
     }
 }
 
-static const char *word(const struct inventory *inv, const struct listing *list, const struct vm *vm,
-                        enum obs_state obs)
+static const char *inventory_state_key(const struct inventory *inv, const struct listing *list,
+                                       const struct vm *vm, enum obs_state obs)
 {
-    unsigned level = obs == OBS_PAUSED ? inv->replica->st->level : 0;
+    unsigned level = obs == OBS_PAUSED ? inv->local->st->level : 0;
 
     return level >= 3 && listing_suspended(list, vm->uuid)              ? "suspended"
            : level >= NO_QUORUM_LEVEL && listing_halted(list, vm->uuid) ? "halted"
@@ -317,32 +318,32 @@ static bool is_elsewhere(const struct inventory *inv, const struct listing *list
 
 /* Adds the VMs that are not absent to e. Sets *differs if the state disagrees with the inventory, and
  * *open if some VM's state is unknown. */
-static int gather(struct inventory *inv, const struct listing *list, struct event *e, bool *differs,
-                  bool *open)
+static int collect_vm_states(struct inventory *inv, const struct listing *list, struct event *e,
+                             bool *differs, bool *open)
 {
-    for (unsigned i = 0; i < inv->replica->st->vms; i++) {
-        const struct vm *vm = inv->replica->st->vm[i];
+    for (unsigned i = 0; i < inv->local->st->vms; i++) {
+        const struct vm *vm = inv->local->st->vm[i];
         const struct claim *c = vm_claim(vm, inv->base->cfg.self);
         bool waits, copies = vm->copy != NULL && vm->copy->agent_on == inv->base->cfg.self && vm->job == 0;
         enum obs_state obs;
         int rc = 0;
 
         if (is_elsewhere(inv, list, vm)) {
-            *open = *open || vm->changed > inv->index || is_at_work(inv, vm);
+            *open = *open || vm->changed > inv->index || vm_is_being_worked_on(inv, vm);
             continue;
         }
-        obs = reported(inv, list, vm);
+        obs = state_to_report(inv, list, vm);
         waits = obs != OBS_UNKNOWN && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0 &&
-                firmware_waits(inv->firmware, vm);
+                firmware_copy_is_pending(inv->firmware, vm);
         consider_writes(inv, list, vm);
         obs = waits ? OBS_UNKNOWN : obs;
-        if (obs == OBS_ABSENT && c != NULL && c->obs != OBS_ABSENT && tell_end(inv, list, vm) &&
+        if (obs == OBS_ABSENT && c != NULL && c->obs != OBS_ABSENT && report_stop_cause(inv, list, vm) &&
             (vm->unseen & NODE_BIT(inv->base->cfg.self)) == 0) {
             continue;
         }
         if (obs != OBS_ABSENT && (obs != OBS_UNKNOWN || c != NULL || waits || copies ||
                                   listing_obs(list, vm->uuid) != OBS_ABSENT)) {
-            rc = event_put(e, vm->uuid, word(inv, list, vm, obs));
+            rc = event_put(e, vm->uuid, inventory_state_key(inv, list, vm, obs));
         } else if (obs == OBS_ABSENT && c != NULL && listing_shut_down(list, vm->uuid)) {
             rc = event_put(e, vm->uuid, "shutdown");
         }
@@ -351,7 +352,7 @@ static int gather(struct inventory *inv, const struct listing *list, struct even
         }
         if ((obs == OBS_RUNNING && c == NULL) ||
             (obs != OBS_UNKNOWN && (listing_autostart(list, vm->uuid) || listing_defined(list, vm->uuid)))) {
-            adopt(inv, vm);
+            adopt_from_libvirt(inv, vm);
         }
         if (vm->changed > inv->index && (vm->unseen & NODE_BIT(inv->base->cfg.self)) != 0) {
             ask_for_new_vm(inv,
@@ -368,21 +369,21 @@ static int gather(struct inventory *inv, const struct listing *list, struct even
     return 0;
 }
 
-static void report(struct inventory *inv, const struct listing *list)
+static void propose_inventory(struct inventory *inv, const struct listing *list)
 {
     struct event e;
     bool differs = false, open = false;
 
-    if (replica_self(inv->replica) == NULL || inv->term != inv->replica->st->term ||
-        !replica_is_current(inv->replica)) {
-        look_again(inv, false);
+    if (local_state_self(inv->local) == NULL || inv->term != inv->local->st->term ||
+        !local_state_is_current(inv->local)) {
+        schedule_retry(inv, false);
         return;
     }
     if (inv->base->p.run.fence_orphans(inv->base->p.run.ctx)) {
-        look_again(inv, true);
+        schedule_retry(inv, true);
         return;
     }
-    if (ask_for_ends(inv, list)) {
+    if (request_stop_causes(inv, list)) {
         inventory_start(inv);
         return;
     }
@@ -391,16 +392,16 @@ static void report(struct inventory *inv, const struct listing *list)
     e.index = inv->index;
     e.num = inv->term;
     e.flags = EVF_COMPLETE | (inv->ends_vms ? EVF_FORCE : 0);
-    if (gather(inv, list, &e, &differs, &open) != 0) {
+    if (collect_vm_states(inv, list, &e, &differs, &open) != 0) {
         base_log(inv->base, LOG_L_ERROR,
                  "the list of VMs on this host is too large to report to the cluster");
-    } else if (term_unsaid(inv) || differs) {
+    } else if (needs_first_report(inv) || differs) {
         propose(inv->proposals, &e, 0);
     }
     inv->ends_vms = inv->ends_vms && open;
     event_fini(&e);
     follow_consider(inv->follow, list);
-    look_again(inv, open);
+    schedule_retry(inv, open);
 }
 
 /*
@@ -408,9 +409,9 @@ static void report(struct inventory *inv, const struct listing *list)
  * This must work even if libvirt never responds, so it sends an incomplete inventory, which says nothing
  * about VMs.
  */
-static void report_fences(struct inventory *inv)
+static void report_orphan_fence_exit(struct inventory *inv)
 {
-    const struct state *st = inv->replica->st;
+    const struct state *st = inv->local->st;
     bool waited_for = false;
     struct event e;
 
@@ -420,7 +421,7 @@ static void report_fences(struct inventory *inv)
         waited_for = waited_for ||
                      (j->node == inv->base->cfg.self && j->orphan && j->session != inv->base->cfg.session);
     }
-    if (!waited_for || replica_self(inv->replica) == NULL || !replica_is_current(inv->replica) ||
+    if (!waited_for || local_state_self(inv->local) == NULL || !local_state_is_current(inv->local) ||
         st->level < 2 || inv->base->p.run.fence_orphans(inv->base->p.run.ctx)) {
         return;
     }
@@ -462,10 +463,10 @@ int inventory_done(struct inventory *inv, const struct run_result *res, struct l
 void inventory_report(struct inventory *inv, const struct listing *found)
 {
     if (inv->failed) {
-        report_fences(inv);
-        look_again(inv, true);
+        report_orphan_fence_exit(inv);
+        schedule_retry(inv, true);
     } else {
-        report(inv, found);
+        propose_inventory(inv, found);
     }
 }
 
@@ -480,10 +481,10 @@ void inventory_adopted(struct inventory *inv, struct run *r, const struct run_re
 
 /* Returns true if a VM that was already running when added has not been compared with its definition yet.
  * `vm add` waits for that comparison (REQ-F7). */
-static bool has_found(const struct inventory *inv)
+static bool has_uncompared_vm(const struct inventory *inv)
 {
     unsigned n;
-    struct vm *const *here = state_on(inv->replica->st, inv->base->cfg.self, &n);
+    struct vm *const *here = state_on(inv->local->st, inv->base->cfg.self, &n);
 
     for (unsigned i = 0; i < n; i++) {
         if (here[i]->found && vm_claim(here[i], inv->base->cfg.self) != NULL) {
@@ -495,9 +496,9 @@ static bool has_found(const struct inventory *inv)
 
 void inventory_applied(struct inventory *inv, const struct event *e, const struct applied *a)
 {
-    if (e->kind == EV_INVENTORY && e->node == inv->base->cfg.self && a->rc == 0 && has_found(inv)) {
-        inventory_ask(inv, true);
-    } else if (e->kind == EV_INVENTORY && a->rc == 0 && inventory_owed(inv)) {
+    if (e->kind == EV_INVENTORY && e->node == inv->base->cfg.self && a->rc == 0 && has_uncompared_vm(inv)) {
+        inventory_request(inv, true);
+    } else if (e->kind == EV_INVENTORY && a->rc == 0 && inventory_has_unseen_vms(inv)) {
         ask_for_new_vm(inv, false); /* the report predates the new VM, so another is needed */
     }
     if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_QUORUM_FORCED) && a->rc == 0) {

@@ -11,7 +11,7 @@
 
 struct inventory {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct lease *lease;
     struct proposals *proposals;
     struct runs *runs;
@@ -32,9 +32,9 @@ void inventory_consider(struct inventory *inv);
 uint64_t inventory_next_ms(const struct inventory *inv);
 void inventory_start(struct inventory *inv);
 /* Requests an inventory before the regular interval: immediately if `at_once`, otherwise soon. */
-void inventory_ask(struct inventory *inv, bool at_once);
+void inventory_request(struct inventory *inv, bool at_once);
 /* Returns true if this node has not yet reported whether it runs some newly added VM (C1). */
-bool inventory_owed(const struct inventory *inv);
+bool inventory_has_unseen_vms(const struct inventory *inv);
 /* Parses the agent's output into *list. Returns 0 or an error code. The caller frees *list with
  * listing_fini(). */
 int inventory_done(struct inventory *inv, const struct run_result *res, struct listing *list);

@@ -8,7 +8,7 @@
 
 #define CHECK_TIMEOUT_MS 120000 /* includes the wait for a restarted libvirtd */
 
-static void report(struct libvirt_watch *w, enum libvirt_health health, const char *text)
+static void report_libvirt_health(struct libvirt_watch *w, enum libvirt_health health, const char *text)
 {
     const struct event e = {.kind = EV_NODE_LIBVIRT, .num = health};
 
@@ -30,7 +30,7 @@ static bool needs_libvirtd_throughout(enum job_kind kind)
  * it, and can crash a VM in post-copy. If libvirtd hangs, the job times out anyway. */
 static const struct job *fragile_job_here(const struct libvirt_watch *w)
 {
-    const struct state *st = w->replica->st;
+    const struct state *st = w->local->st;
 
     for (unsigned i = 0; i < st->jobs; i++) {
         const struct job *j = &st->job[i];
@@ -51,38 +51,38 @@ static void start_check(struct libvirt_watch *w)
     struct params none = {0};
 
     w->held[0] = '\0';
-    if (w->replica->st->disarm.index != 0) {
+    if (w->local->st->disarm.index != 0) {
         text_format(w->held, sizeof w->held, "high availability is paused");
     } else if (j != NULL) {
         text_format(w->held, sizeof w->held, "the %s task of VM '%s' is in progress", job_noun(j->kind),
                     j->subject);
     }
     w->may_restart = w->held[0] == '\0' && w->base->now >= w->restart_ms;
-    w->check_ms = w->base->now + w->replica->st->opt.monitor_interval_ms;
+    w->check_ms = w->base->now + w->local->st->opt.monitor_interval_ms;
     spec.action = w->may_restart ? "restart-libvirtd" : "check-libvirtd";
     if (r != NULL && run_program(w->runs, r, &spec, &none) != 0) {
         run_free(w->runs, r);
     }
 }
 
-static void consider(void *module)
+static void libvirt_watch_consider(void *module)
 {
     struct libvirt_watch *w = module;
 
     if (!w->inventory->failed) {
         w->check_ms = 0;
-        if (replica_self(w->replica)->libvirt.health != LIBVIRT_OK &&
+        if (local_state_self(w->local)->libvirt.health != LIBVIRT_OK &&
             !proposal_waits(w->proposals, EV_NODE_LIBVIRT)) {
-            report(w, LIBVIRT_OK, NULL);
+            report_libvirt_health(w, LIBVIRT_OK, NULL);
         }
     } else if (w->check_ms == 0) { /* an upgrade restarts libvirtd too, so one failure means little */
-        w->check_ms = w->base->now + w->replica->st->opt.monitor_interval_ms;
+        w->check_ms = w->base->now + w->local->st->opt.monitor_interval_ms;
     } else if (w->base->now >= w->check_ms) {
         start_check(w);
     }
 }
 
-static uint64_t next_ms(const void *module)
+static uint64_t libvirt_watch_next_ms(const void *module)
 {
     const struct libvirt_watch *w = module;
 
@@ -91,7 +91,8 @@ static uint64_t next_ms(const void *module)
 
 /* Converts the `host` program's verdict (agents/host/host.h) into the health to report. `text` holds the
  * program's explanation, and may be replaced. */
-static enum libvirt_health judge(const struct libvirt_watch *w, const char *verdict, char text[TEXT_SIZE])
+static enum libvirt_health health_from_verdict(const struct libvirt_watch *w, const char *verdict,
+                                               char text[TEXT_SIZE])
 {
     if (strcmp(verdict, "ok") == 0 || strcmp(verdict, "restarted") == 0) {
         return LIBVIRT_OK;
@@ -113,10 +114,10 @@ static enum libvirt_health judge(const struct libvirt_watch *w, const char *verd
     return strcmp(verdict, "failed") == 0 ? LIBVIRT_HUNG : LIBVIRT_LEFT_ALONE;
 }
 
-static void done(void *module, struct run *r, const struct run_result *res)
+static void libvirt_watch_done(void *module, struct run *r, const struct run_result *res)
 {
     struct libvirt_watch *w = module;
-    const struct node *self = replica_self(w->replica);
+    const struct node *self = local_state_self(w->local);
     char verdict[16] = "", text[TEXT_SIZE] = "";
     bool answered = res->started && !res->timed_out && res->code == 0 &&
                     output_value(res->output, RESULT_libvirtd, verdict, sizeof verdict);
@@ -135,16 +136,16 @@ static void done(void *module, struct run *r, const struct run_result *res)
     }
     if (restarted) {
         base_log(w->base, LOG_L_WARNING, "%s", text);
-        inventory_ask(w->inventory, true);
+        inventory_request(w->inventory, true);
     }
-    health = judge(w, verdict, text);
+    health = health_from_verdict(w, verdict, text);
     /* Only a change is reported. The text of a hang stays, because it says why the restart failed. */
     if (self != NULL && !r->cancelled &&
         (restarted || health != self->libvirt.health ||
          (health == LIBVIRT_LEFT_ALONE && strcmp(text, self->libvirt.text) != 0))) {
-        report(w, health, text[0] != '\0' ? text : NULL);
+        report_libvirt_health(w, health, text[0] != '\0' ? text : NULL);
     }
-    w->check_ms = w->base->now + w->replica->st->opt.monitor_interval_ms;
+    w->check_ms = w->base->now + w->local->st->opt.monitor_interval_ms;
     run_free(w->runs, r);
 }
 
@@ -152,7 +153,7 @@ const struct probe libvirt_watch_probe = {
     .fact = EV_NODE_LIBVIRT,
     .purpose = RUN_LIBVIRT,
     .one_at_a_time = true,
-    .consider = consider,
-    .next_ms = next_ms,
-    .done = done,
+    .consider = libvirt_watch_consider,
+    .next_ms = libvirt_watch_next_ms,
+    .done = libvirt_watch_done,
 };

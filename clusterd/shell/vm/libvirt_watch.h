@@ -12,7 +12,7 @@
 
 struct libvirt_watch {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
     struct inventory *inventory;

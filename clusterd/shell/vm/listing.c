@@ -27,67 +27,67 @@ static int uuid_cmp(const void *uuid, const void *vm)
     return strcmp(uuid, ((const struct listed_vm *)vm)->uuid);
 }
 
-static const struct listed_vm *find(const struct listing *list, const char *uuid)
+static const struct listed_vm *find_listed_vm(const struct listing *list, const char *uuid)
 {
     return list->n > 0 ? bsearch(uuid, list->vm, list->n, sizeof *list->vm, uuid_cmp) : NULL;
 }
 
 bool listing_has(const struct listing *list, const char *uuid)
 {
-    return find(list, uuid) != NULL;
+    return find_listed_vm(list, uuid) != NULL;
 }
 
 enum obs_state listing_obs(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find(list, uuid);
+    const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL ? vm->obs : OBS_ABSENT;
 }
 
 bool listing_shut_down(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find(list, uuid);
+    const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->shut_down && vm->obs == OBS_ABSENT;
 }
 
 bool listing_defined(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find(list, uuid);
+    const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->defined;
 }
 
 bool listing_suspended(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find(list, uuid);
+    const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->suspended && vm->obs == OBS_PAUSED;
 }
 
 bool listing_halted(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find(list, uuid);
+    const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->halted && vm->obs == OBS_PAUSED;
 }
 
 const struct listed_vm *listing_ended(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find(list, uuid);
+    const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->cause[0] != '\0' && vm->obs == OBS_ABSENT ? vm : NULL;
 }
 
 bool listing_autostart(const struct listing *list, const char *uuid)
 {
-    const struct listed_vm *vm = find(list, uuid);
+    const struct listed_vm *vm = find_listed_vm(list, uuid);
 
     return vm != NULL && vm->autostart;
 }
 
 /* Finds the next space-separated word in [*at, end). Returns false if there is none. */
-static bool word(const char **at, const char *end, const char **w, size_t *len)
+static bool next_word(const char **at, const char *end, const char **w, size_t *len)
 {
     while (*at < end && **at == ' ') {
         (*at)++;
@@ -121,7 +121,7 @@ static bool uuid_valid(const char *w, size_t len)
 }
 
 /* Parses a decimal number of at most nine digits. */
-static bool number(const char *w, size_t len, unsigned *out)
+static bool parse_decimal(const char *w, size_t len, unsigned *out)
 {
     *out = 0;
     for (size_t i = 0; i < len; i++) {
@@ -154,7 +154,7 @@ static bool parse_state(const char *w, size_t len, enum obs_state *obs)
     return word_is(w, len, "crashed");
 }
 
-static bool hex(const char *w, size_t len, uint64_t *out)
+static bool parse_hex(const char *w, size_t len, uint64_t *out)
 {
     *out = 0;
     for (size_t i = 0; i < len; i++) {
@@ -175,7 +175,7 @@ static bool unescape(const char *w, size_t len, char *text)
     for (size_t i = 0; i < len; i++) {
         text[n++] = w[i];
         if (w[i] == '%') {
-            if (len - i < 3 || !hex(w + i + 1, 2, &byte) || byte < ' ') {
+            if (len - i < 3 || !parse_hex(w + i + 1, 2, &byte) || byte < ' ') {
                 return false;
             }
             text[n - 1] = (char)byte;
@@ -187,7 +187,7 @@ static bool unescape(const char *w, size_t len, char *text)
 }
 
 /* Parses the cause of a stop: "cause=WORD" or "why=TEXT". */
-static bool parse_end(const char *w, size_t len, struct listed_vm *vm, bool *no_memory)
+static bool parse_stop_cause(const char *w, size_t len, struct listed_vm *vm, bool *no_memory)
 {
     if (len > 6 && len - 6 < sizeof vm->cause && memcmp(w, "cause=", 6) == 0) {
         memcpy(vm->cause, w + 6, len - 6);
@@ -208,23 +208,23 @@ static bool parse_marks(const char *at, const char *end, struct listed_vm *vm, b
     const char *w;
     size_t len;
 
-    while (word(&at, end, &w, &len)) {
+    while (next_word(&at, end, &w, &len)) {
         if (word_is(w, len, "marked")) {
             vm->marked = true;
         } else if (word_is(w, len, "autostart")) {
             vm->autostart = true;
         } else if (word_is(w, len, "defined")) {
             vm->defined = true;
-        } else if (len > 4 && memcmp(w, "rev=", 4) == 0 && hex(w + 4, len - 4, &vm->rev)) {
+        } else if (len > 4 && memcmp(w, "rev=", 4) == 0 && parse_hex(w + 4, len - 4, &vm->rev)) {
             continue;
-        } else if (!parse_end(w, len, vm, no_memory)) {
+        } else if (!parse_stop_cause(w, len, vm, no_memory)) {
             return false;
         }
     }
     return true;
 }
 
-static bool starts(const char *line, const char *end, const char *with)
+static bool starts_with(const char *line, const char *end, const char *with)
 {
     size_t len = strlen(with);
 
@@ -239,11 +239,11 @@ static bool parse_vm(const char *at, const char *end, struct listed_vm *vm, bool
     size_t len;
     unsigned pid;
 
-    if (!word(&at, end, &w, &len) || !uuid_valid(w, len)) {
+    if (!next_word(&at, end, &w, &len) || !uuid_valid(w, len)) {
         return false;
     }
     memcpy(vm->uuid, w, len);
-    if (!word(&at, end, &w, &len)) {
+    if (!next_word(&at, end, &w, &len)) {
         return false;
     }
     vm->shut_down = word_is(w, len, "shutdown");
@@ -251,14 +251,15 @@ static bool parse_vm(const char *at, const char *end, struct listed_vm *vm, bool
     vm->halted = word_is(w, len, "halted");
     vm->obs = vm->suspended || vm->halted ? OBS_PAUSED : OBS_ABSENT;
     if ((!vm->shut_down && !vm->suspended && !vm->halted && !parse_state(w, len, &vm->obs)) ||
-        !word(&at, end, &w, &len)) {
+        !next_word(&at, end, &w, &len)) {
         return false;
     }
-    if (!word(&at, end, &w, &len) || len < 5 || memcmp(w, "pid=", 4) != 0) {
+    if (!next_word(&at, end, &w, &len) || len < 5 || memcmp(w, "pid=", 4) != 0) {
         return false;
     }
     w += 4, len -= 4;
-    if (!number(*w == '-' ? w + 1 : w, *w == '-' ? len - 1 : len, &pid) || !word(&at, end, &w, &len)) {
+    if (!parse_decimal(*w == '-' ? w + 1 : w, *w == '-' ? len - 1 : len, &pid) ||
+        !next_word(&at, end, &w, &len)) {
         return false;
     }
     if (!parse_marks(at, end, vm, no_memory)) {
@@ -276,11 +277,11 @@ static bool parse_line(struct listing *list, unsigned *cap, const char *line, co
 {
     unsigned n;
 
-    if (starts(line, end, "end ")) {
+    if (starts_with(line, end, "end ")) {
         *ended = true;
-        return number(line + 4, (size_t)(end - line) - 4, &n) && n == list->n;
+        return parse_decimal(line + 4, (size_t)(end - line) - 4, &n) && n == list->n;
     }
-    if (!starts(line, end, "vm ") || list->n >= EVENT_KV_MAX) {
+    if (!starts_with(line, end, "vm ") || list->n >= EVENT_KV_MAX) {
         return false;
     }
     if (list->n == *cap) {
@@ -299,7 +300,7 @@ static bool parse_line(struct listing *list, unsigned *cap, const char *line, co
     return parse_vm(line + 3, end, &list->vm[list->n++], no_memory);
 }
 
-static bool parse(const char *text, struct listing *list, unsigned *lines, bool *no_memory)
+static bool parse_lines(const char *text, struct listing *list, unsigned *lines, bool *no_memory)
 {
     unsigned cap = 0;
     bool ended = false;
@@ -330,7 +331,7 @@ int listing_parse(const char *text, struct listing *out, struct err *err)
     bool no_memory = false;
 
     memset(out, 0, sizeof *out);
-    if (!parse(text, out, &lines, &no_memory)) {
+    if (!parse_lines(text, out, &lines, &no_memory)) {
         listing_fini(out);
         if (no_memory) {
             return err_set(err, RC_NO_MEMORY, "out of memory");

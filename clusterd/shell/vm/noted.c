@@ -9,7 +9,7 @@ void noted_fini(struct noted *n)
     free(n->vm);
 }
 
-static struct noted_vm *find(const struct noted *n, const char *uuid)
+static struct noted_vm *find_noted_vm(const struct noted *n, const char *uuid)
 {
     for (unsigned i = 0; i < n->vms; i++) {
         if (strcmp(n->vm[i].uuid, uuid) == 0) {
@@ -21,14 +21,14 @@ static struct noted_vm *find(const struct noted *n, const char *uuid)
 
 uint64_t noted_get(const struct noted *n, const char *uuid)
 {
-    const struct noted_vm *vm = find(n, uuid);
+    const struct noted_vm *vm = find_noted_vm(n, uuid);
 
     return vm != NULL ? vm->value : 0;
 }
 
 void noted_put(struct noted *n, const char *uuid, uint64_t value)
 {
-    struct noted_vm *vm = find(n, uuid);
+    struct noted_vm *vm = find_noted_vm(n, uuid);
 
     if (vm == NULL) {
         struct noted_vm *more = realloc(n->vm, (n->vms + 1) * sizeof *more);
@@ -45,7 +45,7 @@ void noted_put(struct noted *n, const char *uuid, uint64_t value)
 
 void noted_drop(struct noted *n, const char *uuid)
 {
-    struct noted_vm *vm = find(n, uuid);
+    struct noted_vm *vm = find_noted_vm(n, uuid);
 
     if (vm != NULL) {
         *vm = n->vm[--n->vms];

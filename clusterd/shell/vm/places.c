@@ -7,15 +7,15 @@
 #include "core/vm/processor.h"
 #include "shell/run/agent_output.h"
 
-#define LOOK_MS     60000
-#define HASH_MS     600000 /* the agent's timeout, long enough to checksum a large file */
-#define BATCH_MIN   8
-#define BATCH_MS    60000 /* a batch's timeout; slower VMs are then checked singly */
-#define HUNG_MS     60000 /* an agent that runs longer no longer delays other checks */
-#define BATCH_UUID  "00000000-0000-0000-0000-%012u" /* names the file that holds a batch's definitions */
-#define AGENTS_MAX  8                               /* including hung agents */
-#define SLOW_ROUNDS 10
-#define FORGOTTEN   2 /* marks a deleted slot in `known`, whose real keys are odd */
+#define CHECK_INTERVAL_MS 60000
+#define HASH_MS           600000 /* the agent's timeout, long enough to checksum a large file */
+#define BATCH_MIN         8
+#define BATCH_MS          60000 /* a batch's timeout; slower VMs are then checked singly */
+#define HUNG_MS           60000 /* an agent that runs longer no longer delays other checks */
+#define BATCH_UUID        "00000000-0000-0000-0000-%012u" /* names the file that holds a batch's definitions */
+#define AGENTS_MAX        8                               /* including hung agents */
+#define SLOW_ROUNDS       10
+#define FORGOTTEN         2 /* marks a deleted slot in `known`, whose real keys are odd */
 
 static void places_fini(void *module)
 {
@@ -28,7 +28,7 @@ static void places_fini(void *module)
 
 /* ---- the set of checked definitions ---- */
 
-static uint64_t *slot(const struct places *p, uint64_t key)
+static uint64_t *find_slot(const struct places *p, uint64_t key)
 {
     uint64_t i = key & (p->known_cap - 1);
 
@@ -38,34 +38,34 @@ static uint64_t *slot(const struct places *p, uint64_t key)
     return &p->known[i];
 }
 
-static uint64_t key_of(const struct vm *vm)
+static uint64_t definition_key(const struct vm *vm)
 {
     return vm->xml_hash.lo | 1;
 }
 
-static bool is_known(const struct places *p, const struct vm *vm)
+static bool definition_is_checked(const struct places *p, const struct vm *vm)
 {
-    return p->known_cap > 0 && *slot(p, key_of(vm)) != 0;
+    return p->known_cap > 0 && *find_slot(p, definition_key(vm)) != 0;
 }
 
 /* Marks the VM's definition as checked. Entries for obsolete definitions are dropped when the table grows. */
-static void know(struct places *p, const struct vm *vm)
+static void mark_checked(struct places *p, const struct vm *vm)
 {
     struct places more = {.known_cap = 64};
 
     if (2 * p->knowns >= p->known_cap) {
-        while (more.known_cap < 4 * (p->replica->st->vms + 1)) {
+        while (more.known_cap < 4 * (p->local->st->vms + 1)) {
             more.known_cap *= 2;
         }
         more.known = calloc(more.known_cap, sizeof *more.known);
         if (more.known == NULL) {
             return; /* the VM will be checked again */
         }
-        for (unsigned i = 0; i < p->replica->st->vms; i++) {
-            const struct vm *other = p->replica->st->vm[i];
+        for (unsigned i = 0; i < p->local->st->vms; i++) {
+            const struct vm *other = p->local->st->vm[i];
 
-            if (is_known(p, other) && *slot(&more, key_of(other)) == 0) {
-                *slot(&more, key_of(other)) = key_of(other);
+            if (definition_is_checked(p, other) && *find_slot(&more, definition_key(other)) == 0) {
+                *find_slot(&more, definition_key(other)) = definition_key(other);
                 more.knowns++;
             }
         }
@@ -74,17 +74,17 @@ static void know(struct places *p, const struct vm *vm)
         p->known_cap = more.known_cap;
         p->knowns = more.knowns;
     }
-    if (!is_known(p, vm)) {
-        *slot(p, key_of(vm)) = key_of(vm);
+    if (!definition_is_checked(p, vm)) {
+        *find_slot(p, definition_key(vm)) = definition_key(vm);
         p->knowns++;
     }
 }
 
 /* Removes a definition from the set. A VM may return to an earlier definition, for which the nodes'
  * reports are gone. */
-static void forget(struct places *p, struct hash definition)
+static void unmark_checked(struct places *p, struct hash definition)
 {
-    uint64_t *known = p->known_cap > 0 ? slot(p, definition.lo | 1) : NULL;
+    uint64_t *known = p->known_cap > 0 ? find_slot(p, definition.lo | 1) : NULL;
 
     if (known != NULL && *known != 0) {
         *known = FORGOTTEN;
@@ -126,7 +126,7 @@ static void add_due(struct places *p, const struct vm *vm)
  * checked first. */
 static void make_all_due(struct places *p)
 {
-    const struct state *st = p->replica->st;
+    const struct state *st = p->local->st;
 
     p->dues = 0;
     for (unsigned pass = 0; pass < 2; pass++) {
@@ -138,29 +138,29 @@ static void make_all_due(struct places *p)
     }
 }
 
-static void look(struct places *p, const struct vm *vm)
+static void start_vm_check(struct places *p, const struct vm *vm)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "needs", .timeout_ms = HASH_MS};
-    const char *offers = node_offers(p->replica->st, p->base->cfg.self);
+    const char *offers = node_offers(p->local->st, p->base->cfg.self);
     struct run *r = run_new(p->runs, RUN_PLACES);
     struct params param = {0};
 
     if (r == NULL) {
         return;
     }
-    know(p, vm);
+    mark_checked(p, vm);
     if (offers[0] != '\0') {
         params_put(&param, VM_PARAM(offers), "%s", offers);
     }
-    run_vm_look(p->runs, r, vm, &spec, &param);
+    run_vm_read_only(p->runs, r, vm, &spec, &param);
 }
 
 /* Checks many VMs with one agent. Every node checks every VM, so with one agent each, 8,000 new VMs on 64
  * nodes would need half a million processes. */
-static void look_at_batch(struct places *p, struct places_batch *b)
+static void start_batch_check(struct places *p, struct places_batch *b)
 {
     struct run_spec spec = {.agent = "VirtualMachine", .action = "needs-many", .timeout_ms = BATCH_MS};
-    const char *offers = node_offers(p->replica->st, p->base->cfg.self);
+    const char *offers = node_offers(p->local->st, p->base->cfg.self);
     struct run *r = run_new(p->runs, RUN_PLACES);
     struct params param = {0};
     struct buf xml = BUF_INIT;
@@ -171,10 +171,10 @@ static void look_at_batch(struct places *p, struct places_batch *b)
         return;
     }
     for (b->n = 0; p->dues > 0 && b->n < DEFINITIONS_MAX;) {
-        const struct vm *vm = state_vm_by_uuid(p->replica->st, p->due[--p->dues]);
+        const struct vm *vm = state_vm_by_uuid(p->local->st, p->due[--p->dues]);
 
         if (vm != NULL) {
-            know(p, vm);
+            mark_checked(p, vm);
             memcpy(b->vm[b->n].uuid, vm->uuid, sizeof vm->uuid);
             b->vm[b->n++].xml_hash = vm->xml_hash;
             buf_raw(&xml, vm->xml, strlen(vm->xml));
@@ -208,19 +208,19 @@ static struct places_batch *batch_of(struct places *p, const struct run *r)
     return NULL;
 }
 
-static void look_at_next(struct places *p)
+static void start_next_check(struct places *p)
 {
     struct places_batch *unused = p->dues >= BATCH_MIN && p->singly == 0 ? batch_of(p, NULL) : NULL;
     const struct vm *vm;
 
     if (unused != NULL) {
-        look_at_batch(p, unused);
+        start_batch_check(p, unused);
         return;
     }
     p->singly -= p->singly > 0;
-    vm = state_vm_by_uuid(p->replica->st, p->due[--p->dues]);
+    vm = state_vm_by_uuid(p->local->st, p->due[--p->dues]);
     if (vm != NULL) {
-        look(p, vm);
+        start_vm_check(p, vm);
     }
 }
 
@@ -238,13 +238,13 @@ static bool may_start_agent(const struct places *p)
 
 /* At startup, marks all existing definitions as checked by the previous daemon. VMs with host dependencies
  * are still checked periodically. */
-static void begin(struct places *p)
+static void init_on_first_call(struct places *p)
 {
     if (!p->began) {
         bridges_begin(&p->bridges, p->base->now);
     }
-    for (unsigned i = 0; i < p->replica->st->vms && !p->began; i++) {
-        know(p, p->replica->st->vm[i]);
+    for (unsigned i = 0; i < p->local->st->vms && !p->began; i++) {
+        mark_checked(p, p->local->st->vm[i]);
     }
     p->began = true;
 }
@@ -265,9 +265,9 @@ static bool is_tied_by_more_than_features(const struct state *st, const struct v
 /* Returns true if the VM is due in this periodic round. Two cases can affect thousands of VMs, and are
  * checked rarely: block devices that are the same on all hosts (checked at each start anyway), and missing
  * features (checked whenever this host's features change). */
-static bool is_its_round(const struct places *p, const struct vm *vm)
+static bool is_due_this_round(const struct places *p, const struct vm *vm)
 {
-    const struct state *st = p->replica->st;
+    const struct state *st = p->local->st;
     const node_set self = NODE_BIT(p->base->cfg.self);
     bool slow = p->rounds % SLOW_ROUNDS == 0;
 
@@ -277,7 +277,7 @@ static bool is_its_round(const struct places *p, const struct vm *vm)
     return slow || (vm_hosts_silent(st, vm) & self) != 0 || is_tied_by_more_than_features(st, vm);
 }
 
-static void has_changed(void *arg, const struct vm *vm)
+static void on_network_changed(void *arg, const struct vm *vm)
 {
     add_due(arg, vm);
 }
@@ -285,22 +285,23 @@ static void has_changed(void *arg, const struct vm *vm)
 static void places_consider(void *module)
 {
     struct places *p = module;
-    const struct state *st = p->replica->st;
+    const struct state *st = p->local->st;
 
-    begin(p);
-    bridges_look(&p->bridges, p->base, st, has_changed, p); /* recheck VMs whose networks changed (REQ-L10) */
+    init_on_first_call(p);
+    bridges_check(&p->bridges, p->base, st, on_network_changed,
+                  p); /* recheck VMs whose networks changed (REQ-L10) */
     for (unsigned i = 0; p->base->now >= p->look_ms && i < st->vms; i++) {
-        if (is_its_round(p, st->vm[i])) {
+        if (is_due_this_round(p, st->vm[i])) {
             add_due(p, st->vm[i]);
         }
     }
     if (p->base->now >= p->look_ms) {
-        p->look_ms = p->base->now + LOOK_MS;
+        p->look_ms = p->base->now + CHECK_INTERVAL_MS;
         p->rounds++;
     }
     while (p->dues > 0 && may_start_agent(p) && !p->base->failed &&
-           (p->dues >= DEFINITIONS_MAX || replica_adding_until_ms(p->replica) == 0)) {
-        look_at_next(p);
+           (p->dues >= DEFINITIONS_MAX || local_state_bulk_add_end_ms(p->local) == 0)) {
+        start_next_check(p);
     }
 }
 
@@ -308,7 +309,7 @@ static uint64_t places_next_ms(const void *module)
 {
     const struct places *p = module;
     uint64_t bridges_ms = bridges_next_ms(&p->bridges, p->base);
-    uint64_t added_ms = p->dues > 0 ? replica_adding_until_ms(p->replica) : 0;
+    uint64_t added_ms = p->dues > 0 ? local_state_bulk_add_end_ms(p->local) : 0;
     uint64_t next = bridges_ms < p->look_ms ? bridges_ms : p->look_ms;
 
     return added_ms != 0 && added_ms < next ? added_ms : next;
@@ -318,7 +319,7 @@ static uint64_t places_next_ms(const void *module)
 static void places_applied(void *module, const struct event *e)
 {
     struct places *p = module;
-    const struct state *st = p->replica->st;
+    const struct state *st = p->local->st;
     const bool all = st->touched_all || st->touched_cluster; /* also finds VMs that came with a snapshot */
 
     if (p->began && (e->kind == EV_LEVEL || (e->kind == EV_NODE_OFFERS && e->node == p->base->cfg.self))) {
@@ -329,22 +330,22 @@ static void places_applied(void *module, const struct event *e)
         const struct vm *vm = all ? st->vm[i] : st->touched[i];
 
         if (vm->next != NULL) {
-            forget(p, vm->next->xml_hash);
+            unmark_checked(p, vm->next->xml_hash);
         }
         if ((e->kind == EV_CMD_VM_ADD || e->kind == EV_CMD_VM_EDIT ||
              (e->kind == EV_VM_DISKS &&
               vm_device(st, vm) != NULL)) && /* the VM may return to an earlier disk */
             strcmp(e->subject, vm->name) == 0) {
-            forget(p, vm->xml_hash);
+            unmark_checked(p, vm->xml_hash);
         }
-        if (!is_known(p, vm) && vm->abroad != ABROAD_COMES) {
-            know(p, vm); /* mark it now, so that later entries need not search the queue again */
+        if (!definition_is_checked(p, vm) && vm->abroad != ABROAD_COMES) {
+            mark_checked(p, vm); /* mark it now, so that later entries need not search the queue again */
             add_due(p, vm);
         }
     }
 }
 
-void places_doubt(struct places *p, const struct vm *vm)
+void places_recheck_vm(struct places *p, const struct vm *vm)
 {
     if (probe_may_run(&places_probe, p->runs)) {
         add_due(p, vm);
@@ -387,14 +388,14 @@ static bool keep_fixed_text(const struct state *st, const struct vm *vm, struct 
 
 /* Reports a failed check, because the cluster waits for each node's report on a new VM's block devices
  * (D1, L2). */
-static void tell_unknown(struct places *p, const struct vm *vm, const char *reason)
+static void report_check_failure(struct places *p, const struct vm *vm, const char *reason)
 {
     char text[TEXT_SIZE];
     const struct event e = {.kind = EV_VM_HOST, .num = 1};
 
     snprintf(text, sizeof text,
              "the node cannot determine which block device the VM's disk refers to: %.300s", reason);
-    if ((vm_hosts_silent(p->replica->st, vm) & NODE_BIT(p->base->cfg.self)) != 0 &&
+    if ((vm_hosts_silent(p->local->st, vm) & NODE_BIT(p->base->cfg.self)) != 0 &&
         propose_about(p->proposals, vm->name, &e, text) != 0) {
         base_fail(p->base,
                   "cannot report to the cluster whether this host has the files, devices and networks that "
@@ -404,8 +405,8 @@ static void tell_unknown(struct places *p, const struct vm *vm, const char *reas
 }
 
 /* `xml_hash` identifies the definition that the agent checked. */
-static void take_result(struct places *p, const struct run *r, const struct vm *vm, struct hash xml_hash,
-                        const struct run_result *res)
+static void handle_vm_result(struct places *p, const struct run *r, const struct vm *vm, struct hash xml_hash,
+                             const struct run_result *res)
 {
     struct event e;
 
@@ -416,13 +417,13 @@ static void take_result(struct places *p, const struct run *r, const struct vm *
     e.node = p->base->cfg.self;
     e.index = r->index;
     snprintf(e.subject, sizeof e.subject, "%s", vm->name);
-    if (!res->started || res->timed_out || res->code != 0 || !read_output(res, p->replica->st->level, &e) ||
-        !keep_fixed_text(p->replica->st, vm, &e)) {
+    if (!res->started || res->timed_out || res->code != 0 || !read_output(res, p->local->st->level, &e) ||
+        !keep_fixed_text(p->local->st, vm, &e)) {
         base_log(p->base, LOG_L_WARNING,
                  "cannot check whether this host has the files, devices and networks that VM '%s' needs: %s",
                  vm->name, res->reason);
-        tell_unknown(p, vm, res->reason);
-    } else if (vm_host_differs(p->replica->st, vm, &e) && propose(p->proposals, &e, 0) != 0) {
+        report_check_failure(p, vm, res->reason);
+    } else if (vm_host_differs(p->local->st, vm, &e) && propose(p->proposals, &e, 0) != 0) {
         base_fail(p->base,
                   "cannot report to the cluster whether this host has the files, devices and networks that "
                   "VM '%s' needs",
@@ -433,7 +434,7 @@ static void take_result(struct places *p, const struct run *r, const struct vm *
 
 /* Returns the output from "vm: UUID" up to the next such line, or NULL if it is missing or incomplete. The
  * caller frees it. */
-static char *section_of(const char *output, const char *uuid)
+static char *vm_output_section(const char *output, const char *uuid)
 {
     char head[64], end[32], *section;
     const char *at, *next;
@@ -454,15 +455,15 @@ static char *section_of(const char *output, const char *uuid)
 
 /* Handles a batch's results. A VM without a result gets its own agent, which has more time and reports why
  * it fails. */
-static void take_batch(struct places *p, struct places_batch *b, const struct run_result *res)
+static void handle_batch_result(struct places *p, struct places_batch *b, const struct run_result *res)
 {
     for (unsigned i = 0; i < b->n && !b->run->cancelled; i++) {
-        const struct vm *vm = state_vm_by_uuid(p->replica->st, b->vm[i].uuid);
-        char *section = vm != NULL && res->started ? section_of(res->output, vm->uuid) : NULL;
+        const struct vm *vm = state_vm_by_uuid(p->local->st, b->vm[i].uuid);
+        char *section = vm != NULL && res->started ? vm_output_section(res->output, vm->uuid) : NULL;
 
         if (section != NULL) {
-            take_result(p, b->run, vm, b->vm[i].xml_hash,
-                        &(struct run_result){.started = true, .output = section});
+            handle_vm_result(p, b->run, vm, b->vm[i].xml_hash,
+                             &(struct run_result){.started = true, .output = section});
         } else if (vm != NULL) {
             add_due(p, vm);
             p->singly++;
@@ -478,9 +479,9 @@ static void places_done(void *module, struct run *r, const struct run_result *re
     struct places_batch *b = batch_of(p, r);
 
     if (b != NULL) {
-        take_batch(p, b, res);
+        handle_batch_result(p, b, res);
     } else {
-        take_result(p, r, state_vm(p->replica->st, r->job.subject), r->xml_hash, res);
+        handle_vm_result(p, r, state_vm(p->local->st, r->job.subject), r->xml_hash, res);
     }
     run_free(p->runs, r);
 }

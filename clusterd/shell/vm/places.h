@@ -26,7 +26,7 @@ struct places_batch {
 
 struct places {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct proposals *proposals;
     struct runs *runs;
     uint64_t look_ms; /* the next periodic check of VMs with host dependencies */
@@ -44,6 +44,6 @@ struct places {
 extern const struct probe places_probe;
 
 /* Checks the VM's host dependencies again, after it failed to start here. */
-void places_doubt(struct places *p, const struct vm *vm);
+void places_recheck_vm(struct places *p, const struct vm *vm);
 
 #endif

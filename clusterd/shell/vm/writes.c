@@ -9,7 +9,7 @@ void writes_fini(struct writes *w)
     noted_fini(&w->synced);
 }
 
-bool writes_are_left(const struct writes *w, const struct vm *vm)
+bool writes_are_unflushed(const struct writes *w, const struct vm *vm)
 {
     const struct claim *c = vm_claim(vm, w->base->cfg.self);
 
@@ -21,7 +21,7 @@ int writes_sync(struct writes *w, struct run *r, const struct vm *vm)
 {
     struct params param = {0};
 
-    r->index = w->replica->applied;
+    r->index = w->local->applied;
     return run_vm_agent(w->runs, r, vm, "sync", AGENT_LOOK_MS, &param);
 }
 
@@ -40,7 +40,7 @@ void writes_consider(struct writes *w, const struct vm *vm)
 
 bool writes_synced(struct writes *w, const struct run *r, const struct run_result *res)
 {
-    const struct vm *vm = state_vm_by_uuid(w->replica->st, r->uuid);
+    const struct vm *vm = state_vm_by_uuid(w->local->st, r->uuid);
     const struct claim *c = vm != NULL ? vm_claim(vm, w->base->cfg.self) : NULL;
 
     if (!res->started || res->timed_out || res->code != 0) {
@@ -58,7 +58,7 @@ bool writes_synced(struct writes *w, const struct run *r, const struct run_resul
     return true;
 }
 
-void writes_forget(struct writes *w, const char *uuid)
+void writes_invalidate_sync(struct writes *w, const char *uuid)
 {
     noted_drop(&w->synced, uuid);
 }

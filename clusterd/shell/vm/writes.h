@@ -13,7 +13,7 @@
 
 struct writes {
     struct base *base;
-    struct replica *replica;
+    struct local_state *local;
     struct runs *runs;
     /* For each VM whose images were synced after its QEMU exited: the index of its claim on this node. */
     struct noted synced;
@@ -21,7 +21,7 @@ struct writes {
 
 void writes_fini(struct writes *w);
 /* Returns true if the VM has a claim here and may have unflushed writes. */
-bool writes_are_left(const struct writes *w, const struct vm *vm);
+bool writes_are_unflushed(const struct writes *w, const struct vm *vm);
 /* Starts syncing the VM's images as run r. Returns 0 if the agent was started. */
 int writes_sync(struct writes *w, struct run *r, const struct vm *vm);
 /* Starts a background sync, unless an agent is already working on the VM. */
@@ -29,6 +29,6 @@ void writes_consider(struct writes *w, const struct vm *vm);
 /* Handles the agent's result. Returns true if all writes have reached the volumes. */
 bool writes_synced(struct writes *w, const struct run *r, const struct run_result *res);
 /* Discards the record of a sync, because the VM exists here again and may write. */
-void writes_forget(struct writes *w, const char *uuid);
+void writes_invalidate_sync(struct writes *w, const char *uuid);
 
 #endif

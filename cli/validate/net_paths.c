@@ -1,4 +1,4 @@
-#include "ways.h"
+#include "net_paths.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -6,7 +6,7 @@
 #include "common/json.h"
 #include "output/output.h"
 
-static const struct inspected *find(const struct inspection *in, const char *host)
+static const struct inspected *find_host(const struct inspection *in, const char *host)
 {
     for (unsigned i = 0; i < in->hosts; i++) {
         if (strcmp(in->host[i].host, host) == 0) {
@@ -30,39 +30,39 @@ static const char *network_of(const struct inspected *host, const char *address)
     return address;
 }
 
-void ways_init(struct ways *w, const struct inspection *in)
+void net_paths_init(struct net_paths *w, const struct inspection *in)
 {
     size_t n = 0;
 
     for (unsigned i = 0; i < in->hosts; i++) {
         n += out_length(out_get(in->host[i].probed, "peers"));
     }
-    *w = (struct ways){.way = calloc(n + 1, sizeof *w->way)};
-    for (unsigned i = 0; w->way != NULL && i < in->hosts; i++) {
+    *w = (struct net_paths){.path = calloc(n + 1, sizeof *w->path)};
+    for (unsigned i = 0; w->path != NULL && i < in->hosts; i++) {
         struct json_object *peers = out_get(in->host[i].probed, "peers");
 
         for (size_t k = 0; k < out_length(peers); k++) {
             struct json_object *p = json_object_array_get_idx(peers, k);
-            const struct inspected *to = find(in, judge_text(p, "name"));
+            const struct inspected *to = find_host(in, judge_text(p, "name"));
 
             if (to != NULL) {
-                w->way[w->n++] = (struct way){.from = &in->host[i],
-                                              .to = to,
-                                              .tried = p,
-                                              .address = judge_text(p, "address"),
-                                              .network = network_of(to, judge_text(p, "address"))};
+                w->path[w->n++] = (struct net_path){.from = &in->host[i],
+                                                    .to = to,
+                                                    .tried = p,
+                                                    .address = judge_text(p, "address"),
+                                                    .network = network_of(to, judge_text(p, "address"))};
             }
         }
     }
 }
 
-void ways_fini(struct ways *w)
+void net_paths_fini(struct net_paths *w)
 {
-    free(w->way);
-    *w = (struct ways){0};
+    free(w->path);
+    *w = (struct net_paths){0};
 }
 
-bool way_reaches(const struct way *w)
+bool net_path_responds(const struct net_path *w)
 {
     struct json_object *ports = out_get(w->tried, "ports");
 
@@ -78,7 +78,7 @@ bool way_reaches(const struct way *w)
 }
 
 /* Returns the address of the node's first corosync link, or NULL if the host is not a node yet. */
-static const char *used_address(const struct inspected *host)
+static const char *cluster_address_of(const struct inspected *host)
 {
     struct json_object *links = out_get(judge_facts(host, "network"), "links");
 
@@ -92,16 +92,16 @@ static const char *used_address(const struct inspected *host)
     return NULL;
 }
 
-bool ways_open(const struct ways *w, const struct inspected *from, const struct inspected *to,
-               const char *port)
+bool net_paths_port_is_open(const struct net_paths *w, const struct inspected *from,
+                            const struct inspected *to, const char *port)
 {
-    const char *used = used_address(to);
+    const char *used = cluster_address_of(to);
     bool tried = false;
 
     for (size_t i = 0; i < w->n; i++) {
-        const struct way *one = &w->way[i];
+        const struct net_path *one = &w->path[i];
 
-        if (one->from == from && one->to == to && way_reaches(one) &&
+        if (one->from == from && one->to == to && net_path_responds(one) &&
             (used == NULL || strcmp(used, one->address) == 0)) {
             const char *state = judge_text(out_get(one->tried, "ports"), port);
 

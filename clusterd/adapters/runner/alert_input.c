@@ -1,17 +1,17 @@
-#include "adapters/runner/telling.h"
+#include "adapters/runner/alert_input.h"
 
 #include <string.h>
 
-#define OWN "CLUSTERD_"
+#define PARAM_PREFIX "CLUSTERD_"
 
-void telling_env(const struct run_spec *spec, GPtrArray *env)
+void alert_input_env(const struct run_spec *spec, GPtrArray *env)
 {
     for (unsigned i = 0; i < spec->params; i++) {
         g_ptr_array_add(env, g_strdup_printf("%s=%s", spec->param[i].key, spec->param[i].value));
     }
 }
 
-static void add_text(GString *json, const char *value)
+static void append_json_string(GString *json, const char *value)
 {
     char *text = g_utf8_make_valid(value, -1);
 
@@ -29,22 +29,22 @@ static void add_text(GString *json, const char *value)
     g_free(text);
 }
 
-char *telling_json(const struct run_spec *spec)
+char *alert_input_json(const struct run_spec *spec)
 {
     GString *json = g_string_new("{");
 
     for (unsigned i = 0; i < spec->params; i++) {
         char *key;
 
-        if (strncmp(spec->param[i].key, OWN, strlen(OWN)) != 0) {
+        if (strncmp(spec->param[i].key, PARAM_PREFIX, strlen(PARAM_PREFIX)) != 0) {
             continue;
         }
-        key = g_ascii_strdown(spec->param[i].key + strlen(OWN), -1);
+        key = g_ascii_strdown(spec->param[i].key + strlen(PARAM_PREFIX), -1);
         g_string_append_printf(json, "%s\"%s\": ", json->len > 1 ? ", " : "", key);
         if (spec->param[i].value[0] == '\0') {
             g_string_append(json, "null");
         } else {
-            add_text(json, spec->param[i].value);
+            append_json_string(json, spec->param[i].value);
         }
         g_free(key);
     }

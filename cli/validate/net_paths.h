@@ -1,0 +1,36 @@
+/*
+ * net_paths.h - the network paths (`struct net_path`) that the probes tested, each from one host to an
+ * address of another.
+ */
+#ifndef CLI_NET_PATHS_H
+#define CLI_NET_PATHS_H
+
+#include "judge.h"
+
+#include <stdbool.h>
+
+struct net_path {
+    const struct inspected *from, *to;
+    struct json_object *tried;     /* the result from `probe`; borrowed */
+    const char *address, *network; /* of the host `to`, e.g. "10.0.0.12", "10.0.0.0/24" */
+};
+
+struct net_paths {
+    struct net_path *path; /* owned */
+    size_t n;
+};
+
+void net_paths_init(struct net_paths *w, const struct inspection *in);
+void net_paths_fini(struct net_paths *w);
+/* Whether any reply arrived over this path. */
+bool net_path_responds(const struct net_path *w);
+/* Whether a port ("corosync", "libvirt", "migration") is open at the host's cluster address, or at any
+ * address if it has none yet. Also true if the port was not tested or the host is unreachable, which is
+ * reported separately. */
+bool net_paths_port_is_open(const struct net_paths *w, const struct inspected *from,
+                            const struct inspected *to, const char *port);
+
+/* Checks that each host's cluster ports are reachable, as part of the topic `network`. */
+void judge_ports(const struct inspection *in, const struct net_paths *w, struct findings *f);
+
+#endif
