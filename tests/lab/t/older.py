@@ -41,8 +41,8 @@ def build_level_1():
     return build("level1", DAEMON, "--with-feature-level=1")
 
 
-def build_released(commit):
-    """The daemon, the agents and clusterctl of a release. Skips the test if this clone lacks the commit."""
+def released_source(commit):
+    """The sources of a release. Skips the test if this clone lacks the commit."""
     git = ["git", "-c", "safe.directory=*", "-C", SOURCE]
     if subprocess.run([*git, "cat-file", "-e", f"{commit}^{{commit}}"], check=False, capture_output=True).returncode:
         skip("this clone has no history of the released version")
@@ -52,7 +52,12 @@ def build_released(commit):
         text = subprocess.run([*git, "archive", commit], check=True, capture_output=True).stdout
         subprocess.run(["tar", "-x"], cwd=source, input=text, check=True)
         subprocess.run(["./autogen.sh"], cwd=source, check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    return build(f"released-{commit}", [*DAEMON, *AGENTS, "clusterctl"], "CFLAGS=-O0", source=source)
+    return source
+
+
+def build_released(commit):
+    """The daemon, the agents and clusterctl of a release."""
+    return build(f"released-{commit}", [*DAEMON, *AGENTS, "clusterctl"], "CFLAGS=-O0", source=released_source(commit))
 
 
 def trixie_root():
