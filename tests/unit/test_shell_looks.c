@@ -188,6 +188,25 @@ static void a_look_tells_why_a_vm_has_ended(void **state)
     kit_close(&k);
 }
 
+/* A resume that finds a crashed guest stops it. That counts as a crash, with its cause. */
+static void a_failed_resume_reports_a_crashed_guest(void **state)
+{
+    struct kit_run *r;
+    struct kit k;
+
+    (void)state;
+    running(&k);
+    kit_end(&k, begin_look(&k), 0, "libvirt: ok\nvm " UUID " paused web pid=3 lock=free\nend 1\n");
+    kit_end(&k, kit_find(&k, "resume"), 1, "");
+    r = kit_find(&k, "inventory");
+    assert_string_equal(event_get(&r->param, "ended"), UUID " web");
+    kit_end(&k, r, 0,
+            "libvirt: ok\nvm " UUID " absent web pid=0 lock=free cause=internal-error why=KVM\nend 1\n");
+    assert_string_equal(web(&k)->end.cause, "internal-error");
+    assert_int_equal(web(&k)->restarts, 1);
+    kit_close(&k);
+}
+
 /* Its start has failed, and nobody has seen it run: its host knows of no end, for there was none. */
 static void what_never_ran_has_not_ended(void **state)
 {
@@ -684,6 +703,7 @@ int main(void)
         cmocka_unit_test(libvirtd_is_not_restarted_during_a_start),
         cmocka_unit_test(a_probe_asks_how_a_vm_ended),
         cmocka_unit_test(a_look_tells_why_a_vm_has_ended),
+        cmocka_unit_test(a_failed_resume_reports_a_crashed_guest),
         cmocka_unit_test(what_never_ran_has_not_ended),
         cmocka_unit_test(what_was_suspended_by_hand_stays_so),
         cmocka_unit_test(an_image_below_a_disk_is_needed),

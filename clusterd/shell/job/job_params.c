@@ -546,10 +546,9 @@ int job_run_state_check(struct jobs *js, struct run *r, const struct vm *vm)
     struct params param = {0};
 
     r->purpose = RUN_LOOK;
-    if (r->job.kind == JOB_PROBE || r->job.kind == JOB_MIGRATE || r->job.kind == JOB_MIRROR) {
+    if (r->job.kind == JOB_PROBE || r->job.kind == JOB_MIGRATE || r->job.kind == JOB_MIRROR ||
+        r->job.kind == JOB_SAVE || r->job.kind == JOB_RESUME) {
         params_put(&param, VM_PARAM(ended), "%s %s", vm->uuid, vm->name);
-        params_put(&param, VM_PARAM(detail), "1");
-    } else if (r->job.kind == JOB_SAVE) {
         params_put(&param, VM_PARAM(detail), "1");
     }
     return run_vm_agent(js->runs, r, vm, "inventory", AGENT_LOOK_MS, &param);

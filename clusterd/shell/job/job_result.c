@@ -113,6 +113,13 @@ static void action_done(struct jobs *js, struct run *r, const struct run_result 
     job_finish(js, r, (uint64_t)(int64_t)r->code, obs, r->reason);
 }
 
+/* A failed save or resume can stop the VM for reasons of its own, which the host would attribute to an
+ * operator. Only a crashed guest that such a job has found is news. */
+static bool explains_job(const struct job *job, const struct listed_vm *end)
+{
+    return (job->kind != JOB_SAVE && job->kind != JOB_RESUME) || strcmp(end->cause, "internal-error") == 0;
+}
+
 /* Returns true if an incoming VM never arrived: it was never seen running here, and the host knows no
  * cause for its stop. */
 static bool vm_never_arrived(const struct vm *vm, uint32_t self, const struct listed_vm *end)
@@ -139,7 +146,8 @@ static void state_check_done(struct jobs *js, struct run *r, const struct run_re
             listing_suspended(&list, r->uuid)) {
             base_event_put(js->base, &r->result, "suspended", "yes");
         }
-        if (end != NULL && js->local->st->level >= 3 && !vm_never_arrived(vm, js->base->cfg.self, end)) {
+        if (end != NULL && js->local->st->level >= 3 && explains_job(&r->job, end) &&
+            !vm_never_arrived(vm, js->base->cfg.self, end)) {
             base_event_put(js->base, &r->result, "cause", "%s", end->cause);
             base_event_put(js->base, &r->result, "why", "%s", end->why);
         }
