@@ -19,9 +19,10 @@ struct observer {
     void *ctx;
     struct crashes crashes;
     char crashes_path[PATH_MAX];
-    struct err unread; /* why the journal is unreadable; rc 0 if crashes caused observer mode */
-    uint32_t self;     /* this node's ID */
-    uint64_t session;  /* this daemon process's random ID */
+    /* Why the journal is unreadable. Its rc is 0 if observer mode was entered because of crashes instead. */
+    struct err unread;
+    uint32_t self;    /* this node's ID */
+    uint64_t session; /* this daemon process's random ID */
     uint64_t until_ms;
     guint timer; /* 0 outside observer mode */
 };

@@ -18,9 +18,10 @@ enum ask_way {
 struct asked {
     const char *host; /* in the form that ssh accepts; borrowed */
     enum ask_way way;
-    const char *program;         /* ASK_HERE: run this instead of `host`, unless NULL */
+    const char *program;         /* with ASK_HERE, a program to run instead of `host`; may be NULL */
     struct json_object *request; /* borrowed */
-    struct json_object *result;  /* owned by the caller; NULL on failure, see `err` */
+    /* The reply, owned by the caller. On failure it is NULL, and `err` has the reason. */
+    struct json_object *result;
     struct err err;
 };
 

@@ -19,11 +19,13 @@ enum remark {
 };
 
 struct import {
-    const char *root;               /* prefix for the paths of domain XML files (--root), or "" */
-    struct json_object *facts;      /* borrowed; cib.h */
-    struct json_object *model;      /* config/model.h */
-    struct json_object *vm_of;      /* {RESOURCE: VM}; null for a resource that needs no further remark */
-    struct json_object *cloned;     /* {RESOURCE: null}: the members of clones */
+    const char *root;          /* prefix for the paths of domain XML files (--root), or "" */
+    struct json_object *facts; /* borrowed; cib.h */
+    struct json_object *model; /* config/model.h */
+    /* Maps a resource ID to its VM's name. The value is null for a resource that is not imported as a VM
+     * but needs no further remark. */
+    struct json_object *vm_of;
+    struct json_object *cloned;     /* the IDs of the resources in clones, as keys with null values */
     struct json_object *refused;    /* {RESOURCE: true}: VMs that are left out because of their storage */
     struct json_object *mounted_at; /* {VOLUME: DIRECTORY}: where Pacemaker mounts each exclusive volume */
     struct json_object *storage;    /* {RESOURCE: true}: storage that clusterd takes over */

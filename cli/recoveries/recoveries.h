@@ -39,20 +39,23 @@ struct recovered {
 
 struct recovery {
     char node[NAME_SIZE];
-    char vm[NAME_SIZE]; /* A VM that stopped unexpectedly. If empty, the node was lost, or (HOW_ENDED) its VMs
-                           stopped for an unrecorded reason. */
+    /* The VM that stopped unexpectedly, or empty if the recovery concerns the whole node. In that case the
+     * node was lost or, with HOW_ENDED, its VMs stopped for an unrecorded reason. */
+    char vm[NAME_SIZE];
     char why[RECOVERY_TEXT];
-    uint64_t index;   /* of the recovery's first row */
+    uint64_t index;   /* index of the recovery's first row in the audit trail */
     int64_t lost_ms;  /* when the cluster detected the failure */
     int64_t heard_ms; /* the last contact with the node before that */
-    bool unseen;      /* undetected failure: lost_ms is when it became known */
+    /* The cluster did not detect the failure when it happened, so lost_ms is when it found out. */
+    bool unseen;
     int64_t confirmed_ms;
     int64_t back_ms; /* when the node rejoined */
     enum recovery_how how;
-    unsigned fences;                     /* fencing attempts */
-    int64_t fence_ms;                    /* when the last attempt began */
-    char error[RECOVERY_TEXT];           /* the last failed attempt's error */
-    char by[NAME_SIZE], from[NAME_SIZE]; /* the running attempt's device, and the node that runs it */
+    unsigned fences;           /* fencing attempts */
+    int64_t fence_ms;          /* when the last attempt began */
+    char error[RECOVERY_TEXT]; /* the last failed attempt's error */
+    /* The fence device of the attempt in progress, and the node that runs its agent. */
+    char by[NAME_SIZE], from[NAME_SIZE];
     struct recovered *of;
     unsigned vms;
 };

@@ -11,9 +11,11 @@
 
 /* The result of a handover. In the functions below, `replica` is an entry from replicas_read_volumes(). */
 struct switch_handover {
-    int64_t wish;     /* ID of the granted request; 0 if the primary site did not respond */
-    bool ran;         /* the VM was running before the handover */
-    int64_t still_ms; /* live: when the VM was paused (ms since 1970); 0 if it must boot */
+    int64_t wish; /* ID of the granted request; 0 if the primary site did not respond */
+    bool ran;     /* the VM was running before the handover */
+    /* In a live failover, when the VM was paused (ms since 1970). It is 0 if the VM must boot instead of
+     * resuming. */
+    int64_t still_ms;
 };
 
 /* Checks that the VM could resume here from its memory. Returns 0, or the code of the printed error. */

@@ -14,9 +14,10 @@ struct progress {
     bool quiet; /* print nothing */
     bool bar;   /* output is a terminal, so draw a progress bar */
     bool drawn; /* the bar is currently on the screen */
-    struct json_object
-        *said;       /* owned; by operation ID: true if its end was printed, false if only its start */
-    int64_t told_ms; /* without a bar: when the copy's progress was last printed */
+    /* Records the messages already printed, so that none is repeated (owned). An operation's ID maps to
+     * false once its start is printed, and to true once its result is printed. */
+    struct json_object *said;
+    int64_t told_ms; /* when a copy's progress was last printed as a line instead of a bar */
 };
 
 void progress_init(struct progress *p, bool quiet);

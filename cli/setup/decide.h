@@ -27,7 +27,7 @@ struct setup_plan {
     char cluster[NAME_SIZE];
     bool exists; /* this host has a corosync.conf and key, which the others receive */
     bool has_ca; /* this host has the cluster's CA */
-    bool renews; /* the CA is being replaced: setup_renew_ca() */
+    bool renews; /* the CA is being replaced; set by setup_renew_ca() */
     bool two;    /* some host still trusts two CAs from the last replacement */
     bool empty;  /* no host has a journal, so the cluster has never run */
     unsigned links, nodes;

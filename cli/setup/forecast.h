@@ -11,10 +11,11 @@
 
 /* Times are in milliseconds; 0 means unknown. */
 struct forecast {
-    int64_t token_ms, detection_ms;  /* from the running corosync */
-    int64_t fence_ms;                /* time of the slowest power fence device */
-    char fence[80];                  /* that device's name */
-    int64_t takeover_ms;             /* W2: the longest wait for a node's watchdog */
+    int64_t token_ms, detection_ms; /* from the running corosync */
+    int64_t fence_ms;               /* time of the slowest power fence device */
+    char fence[80];                 /* that device's name */
+    /* The longest time that the cluster waits for a lost node's watchdog to reset it (W2). */
+    int64_t takeover_ms;
     struct listing unguarded;        /* the nodes without a usable watchdog */
     struct timing_constraint quorum; /* whether no_quorum_timeout_ms suits detection_ms */
 };

@@ -24,14 +24,17 @@ struct inspection {
     char new_address[SUBNET_ADDRESS]; /* from `cluster setup --address`, or empty */
     /* Data about the hosts' cluster. Each is owned, and NULL if there is no cluster. */
     struct json_object *status; /* `clusterctl --json status` */
-    struct json_object
-        *fences; /* from `fence list`, each with "test" (the operation) or "untested" (the reason) */
-    struct json_object *plans;    /* by node name: the plan of `node drain --dry-run` */
-    struct json_object *models;   /* by KVM VM name: its CPU model, "host-model" or "host-passthrough" */
-    struct json_object *stops;    /* by VM name: its stop_timeout_ms */
-    struct json_object *options;  /* from `option list` */
-    struct json_object *volumes;  /* from the status; kept even if only the hosts are validated */
-    struct json_object *networks; /* like `volumes`, plus the networks of `cluster setup --roles` */
+    /* The devices from `fence list`. A tested device has its test operation in "test"; any other has the
+     * reason for skipping it in "untested". */
+    struct json_object *fences;
+    struct json_object *plans;   /* by node name: the plan of `node drain --dry-run` */
+    struct json_object *models;  /* by KVM VM name: its CPU model, "host-model" or "host-passthrough" */
+    struct json_object *stops;   /* by VM name: its stop_timeout_ms */
+    struct json_object *options; /* from `option list` */
+    /* The cluster's volumes, from the status. They are kept even if only the hosts are validated. */
+    struct json_object *volumes;
+    /* The cluster's networks, from the status, plus those given to `cluster setup --roles`. */
+    struct json_object *networks;
 };
 
 /* Checks all topics, in the report's order. */

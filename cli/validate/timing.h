@@ -8,7 +8,7 @@
 
 #include "judge.h"
 
-#define TIMES_MAX 256 /* 64 nodes have a watchdog and one or two fence devices each */
+#define TIMES_MAX 256 /* enough rows for 64 nodes, each with a watchdog and one or two fence devices */
 
 struct time_row {
     enum verdict verdict;

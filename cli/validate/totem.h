@@ -11,7 +11,7 @@
 
 /* The worst values of all corosync links. Zero means not measured; a fast Ethernet LAN is then assumed. */
 struct totem_network {
-    unsigned round_trip_us; /* the median of the slowest pair of hosts */
+    unsigned round_trip_us; /* median round trip time between the slowest pair of hosts */
     unsigned loss_percent;
     unsigned mtu;
 };
@@ -23,8 +23,10 @@ struct totem {
     unsigned netmtu, window_size, max_messages;
     unsigned knet_ping_interval, knet_ping_timeout;
 
-    unsigned timeout_ms;        /* the token timeout that results for this node count */
-    unsigned least_ms, most_ms; /* a token timeout outside this range is unstable, or needlessly slow */
+    unsigned timeout_ms; /* the token timeout that results for this node count */
+    /* The sensible range for the token timeout. A shorter timeout is unstable, and a longer one is
+     * needlessly slow. */
+    unsigned least_ms, most_ms;
 };
 
 struct totem totem_derive(unsigned nodes, unsigned links, const struct totem_network *network);

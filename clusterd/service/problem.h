@@ -15,7 +15,7 @@
     X(NO_QUORUM, "no-quorum") \
     X(SELF_FENCING, "self-fencing") /* without quorum, this node stops or pauses its VMs, or resets */ \
     X(NODE_REMOVED, "node-removed") /* this node was removed from the cluster */ \
-    X(CLUSTER_STARTING, "cluster-starting") /* feature level 1 only; later: node-awaited */ \
+    X(CLUSTER_STARTING, "cluster-starting") /* replaced by node-awaited from feature level 2 */ \
     X(STATE_MISMATCH, "state-mismatch") /* the replicated state differs between nodes (A14) */ \
     X(HISTORY_UNWRITABLE, "history-unwritable") /* this node cannot record events */ \
     X(NO_WITNESS, "no-witness") /* two nodes without a tie-breaker */ \
@@ -42,7 +42,7 @@
     X(NODE_UNSTABLE, "node-unstable") /* lost repeatedly */ \
     X(NODE_UNRESPONSIVE, "node-unresponsive") /* has not reported its VMs for a long time */ \
     X(NODE_ADD_BLOCKED, "node-add-blocked") /* a node delays the addition of another */ \
-    X(DAEMON_LOST, "daemon-lost") /* clusterd exited but corosync runs; fenced soon */ \
+    X(DAEMON_LOST, "daemon-lost") /* only clusterd exited; the node will be fenced */ \
     X(DAEMON_STOPPED, "daemon-stopped") /* clusterd was stopped on purpose */ \
     X(DAEMON_OBSERVING, "daemon-observing") /* in observer mode after repeated crashes (A15) */ \
     X(JOURNAL_UNWRITABLE, "journal-unwritable") \
@@ -81,7 +81,7 @@
     X(CHECK_FAILED, "check-failed") \
     X(UPLINK_LOST, "uplink-lost") \
     X(OVERLAY_CORRUPT, "overlay-corrupt") /* another VM writes to the backing file of a VM's disk */ \
-    X(OVERLAY_LEFT_OVER, "overlay-left-over") /* the same, but no VM uses the overlay */ \
+    X(OVERLAY_LEFT_OVER, "overlay-left-over") /* like overlay-corrupt, but no VM uses the overlay */ \
     /* Other problems. */ \
     X(REPLICA_BEHIND, "replica-behind") /* replication lags or fails */ \
     X(REPLICA_TEST_FAILED, "replica-test-failed") \

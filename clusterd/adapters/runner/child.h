@@ -12,7 +12,9 @@
 struct child_spec {
     const char *path;
     const char *const *argv, *const *env;
-    int fd[CHILD_FDS]; /* the child's fds 0 to 3; -1 means /dev/null, or closed for fd 3 */
+    /* The child's file descriptors 0 to 3. For a value of -1, descriptors 0 to 2 get /dev/null and
+     * descriptor 3 stays closed. */
+    int fd[CHILD_FDS];
 };
 
 struct child {

@@ -10,8 +10,10 @@
 
 #include "adapters/runner/program.h"
 
-#define STANDBY_MAX 8     /* maximum number of waiting agents */
-#define STANDBY_MS  30000 /* maximum wait; a lost daemon has restart_grace_ms to return */
+#define STANDBY_MAX 8 /* maximum number of waiting agents */
+/* How long an unused agent is kept waiting. Fencing may be delayed, because a lost daemon is given
+ * restart_grace_ms to return. */
+#define STANDBY_MS 30000
 
 /* Keeps a Python agent's deprecation warnings from being mistaken for the reason of its failure. */
 #define STANDBY_ENV "PYTHONWARNINGS=ignore"

@@ -15,7 +15,7 @@ struct base {
     uint64_t now;      /* monotonic time of the current call into the shell */
     uint64_t awake_ms; /* when this daemon last resumed after a stall */
     bool failed;       /* fail-stop: the shell takes no further action */
-    bool outdated;     /* it failed because the cluster needs a newer version (A13) */
+    bool outdated;     /* the shell failed because the cluster needs a newer clusterd (A13) */
     bool leaving;      /* this daemon was asked to shut down */
     uint64_t leave_ms; /* the deadline for that shutdown */
 };

@@ -22,19 +22,27 @@ struct state_listener {
 struct local_state {
     struct base *base;
     struct state_listener listener;
-    struct journal *j;    /* owned */
-    struct state *st;     /* owned */
-    uint64_t applied;     /* index of the last applied entry of any kind */
-    uint64_t opened;      /* index of the newest OPEN entry, which reuses the previous entry's time */
-    uint64_t replayed;    /* commit index at startup; an earlier daemon saw the entries up to it */
-    bool rebuild;         /* the journal restarts, so the state is reset at its first entry */
-    struct state *known;  /* owned; the newer state from before a reset, or NULL */
+    struct journal *j; /* owned */
+    struct state *st;  /* owned */
+    uint64_t applied;  /* index of the last applied entry of any kind */
+    /* Index of the newest applied OPEN entry. An OPEN entry has no timestamp, and uses that of the
+     * previous entry. */
+    uint64_t opened;
+    /* The commit index when this daemon started. An earlier daemon process has already seen the entries up
+     * to this index. */
+    uint64_t replayed;
+    /* The journal is starting over, so the state must be reset before the first new entry is applied. */
+    bool rebuild;
+    /* The state from before a reset, kept while it is newer than `st`; otherwise NULL. Owned. */
+    struct state *known;
     uint32_t coordinator; /* 0: unknown */
     uint64_t term;        /* the coordinator's term */
     uint64_t job_mark;    /* jobs up to this ID were started and must not start again (C2) */
-    unsigned renewals;    /* counts state replacements; a new cluster reuses entry numbers */
-    unsigned additions;   /* VMs added in a row, without a pause or another command */
-    uint64_t added_ms;    /* when the last addition was applied */
+    /* How often the state was replaced. An entry index alone is ambiguous, because a new cluster reuses
+     * the same indexes. */
+    unsigned renewals;
+    unsigned additions; /* VMs added in a row, without a pause or another command */
+    uint64_t added_ms;  /* when the last addition was applied */
 };
 
 void local_state_fini(struct local_state *r);

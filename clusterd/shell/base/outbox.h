@@ -26,7 +26,7 @@ enum shell_message_type {
 
 #define OUTGOING_MAX      1024 /* limit of messages queued by flow control */
 #define OUTGOING_RETRY_MS 5
-#define IN_FLIGHT_MAX     256 /* beyond this, only the newest messages are tracked */
+#define IN_FLIGHT_MAX     256 /* maximum number of sent messages that are tracked until delivery */
 
 struct outbox {
     struct base *base;

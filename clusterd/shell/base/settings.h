@@ -6,11 +6,12 @@
 #include "ports/network.h"
 
 struct shell_config {
-    uint32_t self;              /* corosync node id, 1 to NODES_MAX */
-    char name[NAME_SIZE];       /* node name */
-    char cluster[NAME_SIZE];    /* corosync's cluster_name */
-    char boot[40];              /* boot id of the host */
-    uint64_t userspace;         /* counts systemctl soft-reboot within this boot, from 1; 0 if unknown */
+    uint32_t self;           /* corosync node id, 1 to NODES_MAX */
+    char name[NAME_SIZE];    /* node name */
+    char cluster[NAME_SIZE]; /* corosync's cluster_name */
+    char boot[40];           /* boot id of the host */
+    /* Starts at 1 when the host boots, and rises with each `systemctl soft-reboot`. It is 0 if unknown. */
+    uint64_t userspace;
     uint64_t session;           /* random, new at each start of the daemon (A1, C2) */
     char address[ADDRESS_SIZE]; /* corosync addresses, one per link, comma-separated; may be empty */
     uint64_t memory_mib;        /* memory available to VMs */
@@ -18,8 +19,9 @@ struct shell_config {
     uint32_t cpus;
     uint32_t configured[NODES_MAX]; /* corosync's node list, used to create the cluster */
     unsigned configureds;
-    struct err odd_quorum; /* why corosync's quorum is not a majority; rc 0 if it is */
-    bool arbiter;          /* corosync uses corosync-qnetd, a stateless tie-breaker (A11) */
+    /* Why corosync's quorum is not a plain majority. Its rc is 0 if the quorum is a majority. */
+    struct err odd_quorum;
+    bool arbiter; /* corosync uses corosync-qnetd, a stateless tie-breaker (A11) */
     uint32_t election_ms, heartbeat_ms, commit_ms; /* as in journal_config; 0 selects the default */
     const char *hypervisor;                        /* the agents' `hypervisor` parameter; borrowed */
     const char *migration_uri;   /* the agents' `migration_uri`; borrowed; "" for their default */
@@ -28,7 +30,9 @@ struct shell_config {
     const char *libvirt_run_dir; /* the agents' `libvirt_run_dir`; NULL for their default */
     uint32_t snapshot_entries;   /* as in journal_config; 0 selects the default */
     struct network_port networks;
-    unsigned feature_level; /* highest supported level (A13); 0 means FEATURE_LEVEL, simulations use less */
+    /* The highest feature level that this daemon supports (A13). The value 0 selects FEATURE_LEVEL;
+     * simulations set a lower level. */
+    unsigned feature_level;
 };
 
 #endif

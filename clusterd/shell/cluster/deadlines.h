@@ -26,7 +26,7 @@ struct deadlines {
         unsigned times;
     } * retried; /* owned */
     unsigned retries;
-    uint64_t index, term; /* of the state from which the timers were collected */
+    uint64_t index, term; /* the applied index and the term when the timers were last rebuilt */
     uint64_t term_ms;     /* when this node began timing in that term */
 };
 

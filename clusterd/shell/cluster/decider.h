@@ -10,11 +10,13 @@ struct decider {
     struct presence *presence;
     struct driver *driver;
     struct digest *digest;
-    bool dirty;                     /* something has changed since the last round of decisions */
-    uint64_t decided;               /* journal index of the last proposed decision */
-    uint64_t decide_ms;             /* earliest time of the next round, after rejected decisions */
-    uint64_t optimize_ms;           /* when core_optimize() is due */
-    bool moved, refused;            /* since the last round: an entry took effect; a decision was rejected */
+    bool dirty;           /* something has changed since the last round of decisions */
+    uint64_t decided;     /* journal index of the last proposed decision */
+    uint64_t decide_ms;   /* earliest time of the next round, after rejected decisions */
+    uint64_t optimize_ms; /* when core_optimize() is due */
+    /* Since the last round, `moved` is set if an entry took effect, and `refused` if a decision was
+     * rejected before any entry took effect. */
+    bool moved, refused;
     unsigned rounds_without_effect; /* consecutive rounds that changed nothing */
 };
 

@@ -16,7 +16,8 @@ struct departure {
     struct proposals *proposals;
     struct runs *runs;
     struct inventory *inventory;
-    uint64_t last_ms; /* latest time to wait for a new ring */
+    /* Limit up to which the shutdown may be postponed while waiting for a new corosync ring. */
+    uint64_t last_ms;
     uint64_t said_ms; /* earliest time to repeat the announcement; 0 if not sent yet */
     bool may_exit;
 };

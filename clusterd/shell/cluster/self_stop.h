@@ -24,11 +24,12 @@ struct self_stop {
     struct status *status;
     struct runs *runs;
     struct inventory *inventory;
-    bool begun, forced; /* the stages: shutdown has begun; killing has begun */
-    bool ended;         /* no VM is left, and no agent is working on one (C4) */
-    uint64_t look_ms;   /* time of the next inventory */
-    uint64_t reset_ms;  /* since when the watchdog is left to reset this host, or 0 */
-    struct buf paused;  /* UUIDs of the VMs that were seen paused */
+    /* Whether this node has begun to shut its VMs down, and whether it has begun to kill them. */
+    bool begun, forced;
+    bool ended;        /* no VM is left, and no agent is working on one (C4) */
+    uint64_t look_ms;  /* time of the next inventory */
+    uint64_t reset_ms; /* when feeding the watchdog was stopped so that it resets this host, or 0 */
+    struct buf paused; /* UUIDs of the VMs that were seen paused */
 };
 
 /* Returns the no_quorum policy in effect on this node. */

@@ -24,7 +24,9 @@ struct watchdog {
     uint32_t asked_ms; /* the self-fencing time that was last proposed */
     uint64_t again_ms; /* earliest time of the next proposal */
     uint64_t until_ms; /* the watchdog is fed until then */
-    bool joined;       /* the state has this session, so it includes all earlier daemons' announcements */
+    /* This daemon's session has appeared in the state. The state therefore includes every self-fencing
+     * time that earlier daemons on this node announced. */
+    bool joined;
     bool starved, released;
 };
 

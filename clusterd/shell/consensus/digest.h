@@ -25,10 +25,12 @@ struct digest {
     struct driver *driver;
     struct digest_report report[NODES_MAX + 1][DIGESTS_KEPT];
     unsigned next[NODES_MAX + 1];
-    bool outvoted;              /* a majority has a different state, so this node must resynchronize */
-    bool disputed;              /* no state has a majority, so nothing is decided or started */
-    struct digest_report doubt; /* a report that a majority contradicts while votes are suspended */
-    uint64_t doubt_ms;          /* when that report is judged again, or 0 */
+    bool outvoted; /* a majority has a different state, so this node must resynchronize */
+    bool disputed; /* no state has a majority, so nothing is decided or started */
+    /* This node's own report, if a majority contradicts it while some nodes' votes are suspended. The
+     * digests are compared again at doubt_ms. */
+    struct digest_report doubt;
+    uint64_t doubt_ms; /* when that report is judged again, or 0 */
     uint64_t again_ms;
     char why[JOURNAL_TEXT_MAX]; /* the alarm text; empty while all nodes agree */
 };

@@ -20,11 +20,13 @@ struct lease {
     struct local_state *local;
     struct presence *presence;
     struct pulse *pulse;
-    uint64_t woke_ms;              /* when this daemon last resumed after hanging */
-    uint64_t open_ms;              /* the last moment in an open term */
-    uint64_t gathered_ms;          /* the last moment in a ring with a majority of the voters, or 0 */
-    uint64_t looked_ms, listen_ms; /* the last check; no VM is stopped before listen_ms */
-    unsigned listened;             /* waiting periods after a hang, since the last contact */
+    uint64_t woke_ms;     /* when this daemon last resumed after hanging */
+    uint64_t open_ms;     /* the last moment in an open term */
+    uint64_t gathered_ms; /* the last moment in a ring with a majority of the voters, or 0 */
+    /* Looked_ms is the time of the last check. After a hang, this daemon reads its queued messages until
+     * listen_ms, and stops no VM before then. */
+    uint64_t looked_ms, listen_ms;
+    unsigned listened; /* how often listen_ms was set since the last contact with other nodes */
 };
 
 /* Updates the lease from the latest contact with other nodes. */
@@ -33,8 +35,8 @@ void lease_consider(struct lease *l);
 uint64_t lease_last_contact_ms(const struct lease *l);
 /* Returns the time when this percentage of no_quorum_timeout_ms has passed since the start of the lease. */
 uint64_t lease_after_ms(const struct lease *l, unsigned percent);
-/* Returns how long ago the whole timeout expired, at most AGENT_LOOK_MS. A slow host's next attempt to
- * stop a VM gets this much time, or every attempt would time out like the previous one. */
+/* Returns how long ago the whole timeout expired, at most AGENT_LOOK_MS. The next attempt to stop a VM is
+ * given this much time. Otherwise every attempt on a slow host would time out like the previous one. */
 uint32_t lease_overdue_ms(const struct lease *l);
 /* Returns the time from the last answered heartbeat until all VMs are stopped. */
 uint32_t lease_duration_ms(const struct lease *l);

@@ -17,7 +17,8 @@ struct persist {
     uint32_t reload_pause_ms; /* current retry delay after failed reloads; 0 if none failed */
     bool is_void;             /* a snapshot's fsync failed, so the next write reports that failure */
     char error[1100];         /* the last disk error, for the status; empty after a success */
-    uint64_t forced_term;     /* the last forced term in any journal that this daemon discarded (A16) */
+    /* The term of the last forced quorum in any journal that this daemon has discarded (A16). */
+    uint64_t forced_term;
     char aside_why[JOURNAL_TEXT_MAX]; /* if not empty, why the store must be set aside before reloading */
 };
 

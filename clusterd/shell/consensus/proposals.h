@@ -14,7 +14,9 @@ struct proposal {
     struct proposal *next;
     uint64_t seq;
     enum event_kind kind;
-    uint64_t request, asked_ms; /* for a command: its request and start time; otherwise request is 0 */
+    /* For a command, the ID of the client's request and the time when it was queued. For a report,
+     * `request` is 0. */
+    uint64_t request, asked_ms;
     size_t len;
     uint8_t *data; /* owned; the encoded event */
 };

@@ -29,7 +29,9 @@ struct witness_link {
         enum journal_witness_op op;
         uint64_t done; /* bytes completed */
         size_t piece;  /* bytes in the piece in progress */
-        uint8_t *data; /* owned; the data, or for a snapshot copy one piece of it */
+        /* Buffer for the data to read or write (owned). When a snapshot is copied, it holds only the
+         * current piece. */
+        uint8_t *data;
     } io;
     struct journal_event news; /* result that driver.c passes to the journal; type 0 if none */
 };

@@ -15,8 +15,10 @@ struct address {
     struct proposals *proposals;
     char wanted[SUBNET_ADDRESS]; /* the address last requested from the port; may be empty */
     uint64_t renew_ms;
-    uint64_t leads_ms;    /* since when this node is the coordinator, or 0 */
-    uint64_t gap_ends_ms; /* without quorum, the address is kept until then; otherwise 0 */
+    uint64_t leads_ms; /* since when this node is the coordinator, or 0 */
+    /* While this coordinator has no open term, it keeps the address until this time. The value is 0 at all
+     * other times. */
+    uint64_t gap_ends_ms;
 };
 
 void address_consider(struct address *a);

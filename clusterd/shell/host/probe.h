@@ -12,8 +12,10 @@
 
 /* `module` is the probe's own struct. Only consider and next_ms are required. */
 struct probe {
-    enum event_kind fact;     /* the event it proposes; the probe waits for that feature level (A13) */
-    enum run_purpose purpose; /* the purpose of its programs, if it has `done` */
+    /* The kind of event that the probe proposes. The probe runs only once the cluster's feature level
+     * supports that kind (A13). */
+    enum event_kind fact;
+    enum run_purpose purpose; /* the run purpose of the probe's programs; used only if `done` is set */
     bool one_at_a_time;       /* the probe is not called while one of its programs runs */
 
     /* consider() does the work that is due, and next_ms() returns when more is due. Both are called only

@@ -14,9 +14,13 @@
 struct fence_pending {
     struct fence_pending *next;
     char name[NAME_SIZE];
-    uint64_t added;   /* as in the device; new settings restart the schedule */
-    node_set missing; /* nodes to verify; an additional one restarts the schedule */
-    node_set todo;    /* nodes that this node still has to query, one at a time */
+    /* Copy of the device's `added`. If the two differ, the device has new settings and the schedule
+     * restarts. */
+    uint64_t added;
+    /* The nodes for which the device is unverified. The schedule restarts when a node is added to this
+     * set. */
+    node_set missing;
+    node_set todo; /* nodes that this node still has to query, one at a time */
     unsigned rounds;
     uint64_t next_ms; /* time of the next round */
 };

@@ -8,13 +8,15 @@
 #include "shell/base/local_state.h"
 #include "shell/run/params.h"
 
-#define TOUCHED_MAX 32 /* with more, no VM in the inventory counts as certain */
+/* Maximum number of VMs in `touched`. If more runs finish during an inventory, every VM is treated as
+ * possibly changed. */
+#define TOUCHED_MAX 32
 
 enum run_purpose {
     RUN_JOB,          /* a job's main action */
     RUN_LOOK,         /* checks the VM's state after a job's action */
     RUN_STATUS,       /* queries a fenced node's power state */
-    RUN_OFF,          /* powers a node off through a further fence device, or again */
+    RUN_OFF,          /* powers a node off with the next fence device, or retries a failed `off` */
     RUN_ARBITER,      /* powers off an absent voter, without quorum (A11) */
     RUN_FENCE_PROBE,  /* verifies that a fence device reports ON for a running node (N5) */
     RUN_OWN_KEY,      /* checks that this node's key is registered before disk fencing (D7) */
@@ -45,25 +47,29 @@ struct run {
     struct run *next;
     uint64_t id; /* its ID in the runner */
     enum run_purpose purpose;
-    bool force;             /* RUN_SELF_STOP: the VM is killed, not shut down */
-    bool cancelled;         /* run_cancel() was called */
-    bool clears_up;         /* started after its operation was cancelled, so it is a cleanup step */
-    struct job job;         /* a copy, because the state may drop the job meanwhile */
-    char uuid[40];          /* the VM that it works on; may be empty */
-    char device[NAME_SIZE]; /* the current fence device; those of one level run in turn */
-    bool status_only;       /* fencing: the devices are only queried */
-    bool monitor_repeated;  /* RUN_VOLUME: the monitor has failed once, and runs a second time */
-    bool save_taken_over;   /* JOB_SAVE: its agent was killed, and this is the second one */
-    bool off_repeated;      /* fencing: `off` has failed once, and runs a second time */
-    int code;               /* the main action's exit code, kept while follow-up programs run */
+    bool force;     /* RUN_SELF_STOP: the VM is killed, not shut down */
+    bool cancelled; /* run_cancel() was called */
+    bool clears_up; /* started after its operation was cancelled, so it is a cleanup step */
+    struct job job; /* a copy, because the state may drop the job meanwhile */
+    char uuid[40];  /* the VM that it works on; may be empty */
+    /* The fence device in use. The devices of one fencing level run one after another. */
+    char device[NAME_SIZE];
+    bool status_only;      /* fencing: the devices are only queried */
+    bool monitor_repeated; /* RUN_VOLUME: the monitor has failed once, and runs a second time */
+    /* For JOB_SAVE, set if the first agent was killed and a second agent has taken over. */
+    bool save_taken_over;
+    bool off_repeated; /* fencing: `off` has failed once, and runs a second time */
+    int code;          /* the main action's exit code, kept while follow-up programs run */
     char reason[TEXT_SIZE];
     uint64_t created_ms;
-    uint64_t index;        /* the applied index when the run began */
-    uint64_t rev;          /* RUN_FOLLOW: the VM's revision in the inventory */
-    struct hash xml_hash;  /* the definition given to the agent, or the one it reported if `told` */
+    uint64_t index; /* the applied index when the run began */
+    uint64_t rev;   /* RUN_FOLLOW: the VM's revision in the inventory */
+    /* Hash of the VM definition that was given to the agent. Once `told` is set, it is the hash of the
+     * definition that the agent reported. */
+    struct hash xml_hash;
     bool told;             /* the agent has reported which definition the VM has */
     struct hash next_hash; /* hash of the VM's next definition, as given to the agent */
-    struct hash ways;      /* JOB_MIGRATE: hash of the network list that its agent has */
+    struct hash ways;      /* for JOB_MIGRATE, hash of the network list last given to the agent */
     struct event result;   /* the future EV_JOB_RESULT, which collects the agent's results */
 };
 
@@ -101,8 +107,9 @@ int run_agent(struct runs *rs, struct run *r, struct run_spec *spec, struct para
 /* Returns the edit that takes effect at the VM's next start, or NULL if there is none or the VM is being
  * installed. */
 const struct vm_next *run_pending_edit(const struct vm *vm);
-/* Adds the parameters that make the agent compare the whole VM with its definition, and update a pending
- * edit too (follow.h). */
+/* Adds the parameters that make the agent compare the whole VM with its definition (follow.h). If the VM
+ * has a pending edit, the agent also receives that edit, so that it can apply the changes it finds to the
+ * edit too. */
 void run_put_compare_params(struct runs *rs, struct run *r, const struct vm *vm, struct run_spec *spec,
                             struct params *param);
 /* Runs the VirtualMachine agent for one VM, and sets r->uuid and r->id. */

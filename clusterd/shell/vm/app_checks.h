@@ -13,14 +13,19 @@
 
 struct checked_vm {
     char uuid[40];
-    uint64_t claim, check; /* claim index and hash of the check; a change resets the rest */
-    uint64_t changed;      /* vm->changed when the grace period began */
-    uint64_t grace_ms;     /* when the grace period ends */
-    uint64_t probed_ms;    /* when the last probe began, or 0 */
+    /* The index of the VM's claim, and the hash of its `check` setting. If either changes, this record is
+     * reset. */
+    uint64_t claim, check;
+    uint64_t changed;   /* vm->changed when the grace period began */
+    uint64_t grace_ms;  /* when the grace period ends */
+    uint64_t probed_ms; /* when the last probe began, or 0 */
     bool probing;
-    unsigned failures;   /* consecutive failures */
-    uint64_t doubted;    /* a bit for each disk whose volume is unconfirmed since the first failure */
-    bool storage_worked; /* all volumes were confirmed when the running probe began */
+    unsigned failures; /* consecutive failures */
+    /* One bit per disk. The first failure sets all bits, and a bit is cleared when the disk's volume is
+     * seen to work. */
+    uint64_t doubted;
+    /* All of the VM's volumes had been seen to work again before the running probe began. */
+    bool storage_worked;
 };
 
 struct app_checks {

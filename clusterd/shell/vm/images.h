@@ -27,8 +27,8 @@ extern const struct probe images_probe;
 /* Call when any agent exits. Proposes the image record that a job's agent printed, before the job's
  * result. */
 void images_on_agent_done(struct image_watch *im, const struct run *r, const struct run_result *res);
-/* Adds the parameter that makes the agent read other VMs' disks, unless it has done so since journal entry
- * `since` (D10). */
+/* Adds the parameter that tells the agent how recent its cached data about other VMs' disks must be. The
+ * agent reads those disks again if it last did so before journal entry `since` (D10). */
 void images_put_time(const struct local_state *r, uint64_t since, struct params *param);
 
 #endif

@@ -21,11 +21,13 @@ struct inventory {
     bool again;        /* another inventory is requested */
     bool deferred;     /* an inventory is requested for when a bulk addition of VMs ends */
     bool failed;       /* the last inventory failed, as when libvirt does not respond */
-    uint64_t asked_ms; /* when it was requested; 0 means immediately */
+    uint64_t asked_ms; /* when the pending inventory was requested, or 0 if it must run immediately */
     uint64_t index, term, due_ms, last_ms;
     uint32_t pause_ms;
-    bool ends_vms;                   /* VMs were stopped for lack of quorum since the last report (S2) */
-    char ended[EVENT_VALUE_MAX + 1]; /* "UUID NAME …" of VMs whose cause of stopping is to be queried */
+    bool ends_vms; /* VMs were stopped for lack of quorum since the last report (S2) */
+    /* The VMs for which the next inventory asks why they stopped, as "UUID NAME" pairs separated by
+     * spaces. */
+    char ended[EVENT_VALUE_MAX + 1];
 };
 
 void inventory_consider(struct inventory *inv);

@@ -9,12 +9,15 @@ struct listed_vm {
     char uuid[40];
     enum obs_state obs; /* OBS_UNKNOWN if an agent holds the VM's lock (C3) */
     uint64_t rev;       /* changes whenever the VM may have changed; 0 if not listed */
-    bool marked;        /* started by clusterd; listed only on request (S2) */
-    bool shut_down;     /* absent after a guest shutdown; listed only on request */
-    bool suspended;     /* paused manually by an administrator */
-    bool halted;        /* paused by clusterd for lack of quorum (W5) */
-    bool autostart;     /* libvirt would start the VM when this host boots */
-    bool defined;       /* off, but defined in libvirt; listed only on request */
+    /* The VM was started by clusterd. The agent reports this only on request (S2). */
+    bool marked;
+    /* The VM is absent because its guest shut down. The agent reports this only on request. */
+    bool shut_down;
+    bool suspended; /* paused manually by an administrator */
+    bool halted;    /* paused by clusterd for lack of quorum (W5) */
+    bool autostart; /* libvirt would start the VM when this host boots */
+    /* The VM is off, but defined in libvirt. The agent reports this only on request. */
+    bool defined;
     /* Why an absent VM stopped; listed only on request. Empty if the cause is unknown or a cluster job
      * stopped it. */
     char cause[NAME_SIZE];

@@ -12,7 +12,8 @@
 #include "shell/host/bridges.h"
 #include "shell/host/probe.h"
 
-#define PLACES_AT_ONCE 2 /* simultaneous agents, which do not block other work */
+/* Maximum number of agents that run these checks simultaneously. They do not block other work. */
+#define PLACES_AT_ONCE 2
 
 /* The VMs that one agent checks, when many are due. */
 struct places_batch {
@@ -36,9 +37,10 @@ struct places {
     uint64_t *known; /* owned; hash set of the definitions already checked; 0 is a free slot */
     unsigned knowns, known_cap;
     struct places_batch batch[PLACES_AT_ONCE];
-    unsigned singly; /* VMs that a batch failed to check, which now get an agent each */
+    /* Number of VMs that a batch failed to check, and that are now checked by one agent each. */
+    unsigned singly;
     struct bridges bridges;
-    bool began; /* `known` has the definitions that existed at startup */
+    bool began; /* the definitions that existed at startup have been added to `known` */
 };
 
 extern const struct probe places_probe;
