@@ -16,10 +16,14 @@
 #include "common/buf.h"
 
 struct backing_cache {
-    const char *directory;        /* borrowed */
-    char file[PATH_MAX];          /* "" if caching is disabled */
-    uint64_t session, now, since; /* see the agent's parameter `images_time` */
-    struct buf stored, added;     /* arrays of records; the stored ones are sorted */
+    const char *directory; /* borrowed */
+    char file[PATH_MAX];   /* "" if caching is disabled */
+    /* From the parameter `images_time`. `session` identifies clusterd's session. New records are stamped
+     * with `now`, and records stamped before `since` are out of date. */
+    uint64_t session, now, since;
+    /* Arrays of records: `stored` was loaded from the file and is sorted, and `added` holds this run's
+     * results. */
+    struct buf stored, added;
 };
 
 /* Returns the Bloom filter bits of one file. A backing chain is summarized as the union of its files'

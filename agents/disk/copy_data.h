@@ -16,7 +16,7 @@
 
 /* The progress and rate limit shared by all copies of one agent action. */
 struct copy_pace {
-    uint64_t total, done; /* bytes in all files; bytes completed */
+    uint64_t total, done; /* the size of all files, and how many of those bytes are done */
     uint64_t copied;      /* bytes actually copied, not reflinked or skipped */
     uint64_t limit;       /* bytes per second; 0: unlimited */
     long began_ms;        /* start of the rate limit's current period */

@@ -22,7 +22,8 @@
 struct disk_lock {
     const char *path; /* borrowed from the definition; for messages */
     off_t at;
-    bool shared; /* <shareable/>: conflicts only with exclusive use */
+    /* The disk is <shareable/>, so its lock conflicts only with an exclusive lock. */
+    bool shared;
 };
 
 struct disk_locks {

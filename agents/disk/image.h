@@ -12,11 +12,13 @@
 #include "common/err.h"
 
 struct image_backing {
-    char backing[PATH_MAX]; /* absolute path; "" if none, or not a file */
-    char format[32];        /* of the backing file; "" if not specified */
-    char data[PATH_MAX];    /* external data file; "" if none */
-    bool whole;             /* a qcow2 image without a backing file */
-    bool by_path;           /* the backing file is not given as "json:{…}" */
+    /* The absolute path of the backing file. It is "" if the image has no backing file, or if that is not
+     * a plain file. */
+    char backing[PATH_MAX];
+    char format[32];     /* the backing file's format, or "" if the header names none */
+    char data[PATH_MAX]; /* external data file; "" if none */
+    bool whole;          /* a qcow2 image without a backing file */
+    bool by_path;        /* the header names the backing file by a path, not as "json:{…}" */
 };
 
 /*

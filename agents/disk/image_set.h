@@ -27,8 +27,9 @@ bool image_is_medium(const struct domain_disk *disk);
 struct image_file {
     struct image_entry entry; /* its inode is 0 if the file is missing */
     dev_t dev;                /* on this host */
-    size_t base;              /* overlays only: index of its base disk among the VM's files */
-    bool foreign;             /* overlays only: the file is a disk of another VM */
+    /* For an overlay, the index of its base disk among the VM's files. */
+    size_t base;
+    bool foreign; /* the file is an overlay that another VM uses as a disk */
 };
 
 struct image_set {
@@ -67,8 +68,10 @@ bool image_set_has(const struct image_set *set, const char *path);
 struct base_image {
     dev_t dev;
     ino_t ino;
-    char above[512]; /* an overlay outside the array; "" if none */
-    size_t on;       /* 1-based index of an overlay in the array; 0 if none */
+    /* The path of an overlay of this file that is not in the searched array, or "" if there is none. */
+    char above[512];
+    /* The 1-based index of an overlay of this file in the searched array, or 0 if there is none. */
+    size_t on;
 };
 
 /* Searches all volumes mounted under volume_dir for overlays of the n files in v, and fills in `above` and

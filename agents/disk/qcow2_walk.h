@@ -30,7 +30,8 @@ struct qcow2_walk {
     const char *path;
     int (*visit)(void *ctx, struct range part, struct err *e);
     void *ctx;
-    uint64_t most_l2_bytes; /* the first walk refuses an image with more L2 tables; 0: no limit */
+    /* The first walk refuses an image whose L2 tables take more bytes than this. 0 means no limit. */
+    uint64_t most_l2_bytes;
 
     bool begun;
     unsigned cluster_bits;

@@ -21,8 +21,9 @@ struct corosync_node {
 
 struct corosync_conf {
     char cluster[256];
-    char ignored[256];     /* link settings placed directly in totem, where corosync ignores them */
-    unsigned token, slope; /* ms: token timeout for two nodes, and increase per further node */
+    char ignored[256]; /* link settings placed directly in totem, where corosync ignores them */
+    /* The token timeout is `token` ms for two nodes, and grows by `slope` ms with each further node. */
+    unsigned token, slope;
     unsigned nodes;
     struct corosync_node node[COROSYNC_NODES];
 };

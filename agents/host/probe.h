@@ -38,9 +38,10 @@ bool address_same_host(const union address *a, const union address *b);
 
 struct pings {
     unsigned sent, received;
-    int64_t median_us, worst_us;       /* of the replies received */
-    unsigned full_sent, full_received; /* MTU-sized packets, with fragmentation forbidden */
-    int error;                         /* errno if a ping could not be sent */
+    int64_t median_us, worst_us; /* round-trip times of the replies received */
+    /* Counts of the MTU-sized pings, which must not be fragmented. */
+    unsigned full_sent, full_received;
+    int error; /* errno if a ping could not be sent */
 };
 
 struct path {
@@ -50,9 +51,15 @@ struct path {
     char interface[16]; /* the local interface that routes to the peer */
     int mtu;
     struct pings pings;
-    const char *port[PROBE_PORTS]; /* "open", "refused", "silent", "unreachable"; NULL if untested */
-    int control;                   /* connection to PORT_MIGRATION; open until this host finishes */
-    int64_t offset_us, delay_us;   /* peer's clock minus ours, and best round trip (0 if unknown) */
+    /* The result for each port: "open", "refused", "silent" or "unreachable". NULL if the port was not
+     * tested. */
+    const char *port[PROBE_PORTS];
+    /* A connection to the peer's PORT_MIGRATION, or -1. Closing it signals to the peer that this host has
+     * finished. */
+    int control;
+    /* offset_us is how far the peer's clock is ahead of ours. delay_us is the shortest round-trip time, or
+     * 0 if nothing was measured. */
+    int64_t offset_us, delay_us;
 };
 
 struct probe {

@@ -16,17 +16,20 @@
 #include <stdint.h>
 
 enum converge_step {
-    CONVERGE_GOES_ON,   /* converging, or the last step has yet to take effect */
-    CONVERGE_STOP,      /* allow a downtime of `value` ms */
-    CONVERGE_SLOW,      /* throttle the vCPUs by `value` percent */
-    CONVERGE_POST_COPY, /* resume on the target, which fetches the rest (C5) */
-    CONVERGE_GIVE_UP    /* abort the migration */
+    /* No new step is needed: the migration converges, or the last step has yet to take effect. */
+    CONVERGE_GOES_ON,
+    CONVERGE_STOP, /* allow a downtime of `value` ms */
+    CONVERGE_SLOW, /* throttle the vCPUs by `value` percent */
+    /* Resume the VM on the target, which then fetches the remaining memory (C5). */
+    CONVERGE_POST_COPY,
+    CONVERGE_GIVE_UP /* abort the migration */
 };
 
 /* The state of a running migration. Rates are in bytes per second. */
 struct converge_facts {
-    unsigned pass;        /* current pass, from 1; the first copies all memory */
-    uint64_t left, was;   /* bytes to copy in this pass; in the previous pass */
+    /* The number of the current copy pass. Pass 1 copies all memory. */
+    unsigned pass;
+    uint64_t left, was;   /* bytes to copy in this pass (`left`) and in the previous pass (`was`) */
     uint64_t rate;        /* measured transfer rate */
     uint64_t dirty;       /* the guest's unthrottled dirty rate; 0: not measured */
     uint64_t time_ms;     /* time left until the migration times out */
@@ -34,7 +37,9 @@ struct converge_facts {
     uint32_t stop_max_ms; /* the upper limit for stop_ms */
     uint32_t slow;        /* requested throttling in percent; 0: none yet */
     bool slowed;          /* QEMU has reached the requested throttling */
-    unsigned slow_since;  /* the pass in which it was reached, or else requested */
+    /* The pass in which QEMU reached the requested throttling. Until then, the pass in which the
+     * throttling was requested. */
+    unsigned slow_since;
     bool may_slow, may_post_copy;
 };
 

@@ -16,9 +16,10 @@
 struct copying {
     enum channel channel;
     struct route route; /* the route to the target's libvirt */
-    char data_uri[512]; /* the operator's URI for the memory; "": use the route's */
-    const char *xml;    /* domain XML for the target; NULL: unchanged */
-    bool stands_still;  /* the VM is paused by an I/O error */
+    /* The URI that the operator set for the memory transfer. If it is "", the route's URI is used. */
+    char data_uri[512];
+    const char *xml;   /* domain XML for the target; NULL: unchanged */
+    bool stands_still; /* the VM is paused by an I/O error */
     /* Results. */
     struct steer steer;
     char why[512]; /* libvirt's error, saved by the migration thread */
@@ -28,12 +29,14 @@ struct copying {
     unsigned long limit_mib; /* initial bandwidth limit in MiB/s; 0: none */
     virDomainPtr dom;
     const char *target;
-    enum transport transport;     /* the operator's choice */
-    enum method method;           /* the method of the current attempt */
-    bool may_pack;                /* may switch to method_for_slow_link() */
-    bool resumes;                 /* this attempt resumes an interrupted post-copy */
-    bool no_post_copy;            /* the target's kernel does not allow post-copy */
-    unsigned long long link_rate; /* peak uncompressed bytes per second; 0: unknown */
+    enum transport transport; /* the value of the option migration_method */
+    enum method method;       /* the method of the current attempt */
+    /* If the link is slow, the migration may restart with the method from method_for_slow_link(). */
+    bool may_pack;
+    bool resumes;      /* this attempt resumes an interrupted post-copy */
+    bool no_post_copy; /* the target's kernel does not allow post-copy */
+    /* The link's peak rate without compression, in bytes per second, or 0 if unknown. */
+    unsigned long long link_rate;
 };
 
 /* Expands the %s in the URI parameter `param` to the node's name. Returns an OCF code. Defined in

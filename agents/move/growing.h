@@ -30,8 +30,9 @@ enum growing_status { GROWING_ON, GROWING_WHOLE, GROWING_GIVEN_UP };
 struct growing {
     char tag[STATE_TAG_MAX]; /* identifies the save */
     enum growing_status is;
-    uint64_t beat;  /* heartbeat: changes while the writer is alive */
-    uint64_t bytes; /* readable bytes; block-aligned until the file is complete */
+    uint64_t beat; /* heartbeat: changes while the writer is alive */
+    /* The number of bytes that the reader may read. It is block-aligned until the file is complete. */
+    uint64_t bytes;
     struct hash sum;
 };
 

@@ -16,7 +16,8 @@
 
 #include "common/err.h"
 
-#define LAST_CYCLE_STILL "still" /* the marker file, and the tag's key in the statistics */
+/* The name of the marker file. The statistics report the save's tag under the same key. */
+#define LAST_CYCLE_STILL "still"
 
 /* Runs all steps. On RC_OK the VM is paused and the other site has all its writes. After a failure the VM
  * runs as before. */

@@ -32,30 +32,39 @@ struct mirror {
     char disk[64]; /* the target name, such as "vda" */
     const char *from, *to;
     const char *format, *old_format;
-    const char *below, *below_format; /* the copy's backing file; NULL: the chain is flattened */
-    bool made;                        /* this process created the new file */
-    bool device;                      /* the target is an existing block device or network disk */
-    struct slice part;                /* the part used, if the target is larger than the disk */
-    bool switched;                    /* the VM uses the new file */
+    /* The copy's backing file and its format. If `below` is NULL, the whole backing chain is flattened
+     * into the copy. */
+    const char *below, *below_format;
+    bool made;   /* this process created the new file */
+    bool device; /* the target is an existing block device or network disk */
+    /* The part of the target that holds the disk, if the target is larger than the disk. */
+    struct slice part;
+    bool switched; /* the VM uses the new file */
     enum mirror_state state;
-    unsigned long long done, total; /* bytes */
-    char *xml;                      /* only for mirror_prepared(): the new image as a <disk> element */
+    unsigned long long done, total; /* the progress of the copy, in bytes */
+    /* The new image as a <disk> element. Only mirror_prepared() uses it. */
+    char *xml;
     bool can_be_exact;
-    struct exact *exact;    /* owned; NULL: QEMU's block copy copies the data */
-    char overlay[PATH_MAX]; /* for the switch to an exact copy; "": the target is not a file */
+    /* The state of the agent's own exact copy; owned. NULL if QEMU's block copy copies the data. */
+    struct exact *exact;
+    /* The path of the temporary overlay that the VM uses while it switches to an exact copy. It is "" if
+     * the target is not a file. */
+    char overlay[PATH_MAX];
     bool on_overlay;
 };
 
 struct backing_file {
     const char *from, *to;
-    const char *below;         /* the copy's backing file; NULL: it has none */
-    const struct mirror *disk; /* the first disk that needs it; NULL: the VM already uses the copy */
-    struct stat st;            /* of the original, before the copy */
+    const char *below; /* the copy's backing file; NULL: it has none */
+    /* The first disk that needs this backing file, or NULL if the VM already uses the copy. */
+    const struct mirror *disk;
+    struct stat st; /* the original file's status before the copy */
     bool made;
 };
 
 struct mirrors {
-    virConnectPtr conn; /* set before mirrors_init(), like dom; mirrors_refresh() may replace both */
+    /* The caller sets `conn` and `dom` before mirrors_init(). mirrors_refresh() may replace both. */
+    virConnectPtr conn;
     virDomainPtr dom;
     struct paths paths; /* owned */
     struct domain live; /* owned: the domain before the move */
@@ -83,9 +92,9 @@ unsigned long long mirror_size(const struct mirrors *m, const struct mirror *v);
 int mirrors_refresh(struct mirrors *m, struct err *e);
 
 struct action;
-/* Runs the action `mirror` for new images that the caller has created, and deletes after a failure.
- * a->conn may be a connection to another host. Each of the n copies needs `disk`, `from`, `to` and `xml`.
- * Returns an OCF code. */
+/* Runs the action `mirror` for new images that the caller has created. After a failure, the caller must
+ * delete those images. a->conn may be a connection to another host. Each of the n copies needs `disk`,
+ * `from`, `to` and `xml`. Returns an OCF code. */
 int mirror_prepared(struct action *a, const struct mirror *copies, size_t n);
 
 /* ---- mirror_watch.c ---- */

@@ -25,18 +25,19 @@ int route_find(enum channel channel, const char *addresses, const char *uri, lon
 
 /* ---- migration networks ---- */
 
-#define LANES_MAX 33 /* the most migration networks, plus corosync's */
+#define LANES_MAX 33 /* the maximum number of migration networks, plus one for corosync's network */
 
 struct lane {
-    char name[64];     /* network name; "": the route used to reach libvirt */
+    /* The network's name, or "" for the route that is used to reach libvirt. */
+    char name[64];
     char address[46];  /* the other node's address on this network */
     unsigned long mib; /* bandwidth limit in MiB/s; 0: unlimited */
 };
 
 struct lanes {
     struct lane lane[LANES_MAX]; /* in order of preference */
-    unsigned n, at;              /* at: index of the network in use */
-    char assigned[64];           /* the network that clusterd named first */
+    unsigned n, at;              /* the number of networks, and the index of the network in use */
+    char assigned[64];           /* the name of the first network in clusterd's list */
     unsigned changes;            /* number of lanes_replace() calls */
     char passed[300];            /* why earlier networks were skipped or failed, or "" */
 };

@@ -32,22 +32,31 @@ struct steer {
     long until; /* deadline, in ocf_now_ms() time */
     uint32_t stop_ms, stop_max_ms;
     bool may_slow, may_post_copy;
-    bool may_pack;  /* may restart with memory compression */
-    bool slow_link; /* aborted in order to restart with compression */
+    bool may_pack; /* may restart with memory compression */
+    /* The migration was aborted because the link is slow, and will restart with compression. */
+    bool slow_link;
     bool compresses;
     bool may_change_network; /* clusterd chooses the network */
     bool changes_network;    /* aborted because clusterd assigned another network */
     struct lanes told;       /* clusterd's latest list of networks */
     struct share share;      /* bandwidth share */
     /* Private state. */
-    long began, pass_began, looked; /* ocf_now_ms() */
+    /* When the migration began, when the current pass began, and when the statistics were last read, in
+     * ocf_now_ms() time. */
+    long began, pass_began, looked;
     struct pace pace;
-    unsigned pass, slow_since;       /* last pass decided on; see converge_facts */
-    unsigned long long left, speed;  /* bytes at the start of the pass; bytes/s of the last one */
+    /* `pass` is the last copy pass for which converge_decide() was called. slow_since is the pass in which
+     * QEMU reached the requested throttling or, until then, the pass in which it was requested. */
+    unsigned pass, slow_since;
+    /* `left` is the number of bytes to copy at the start of the current pass. `speed` is the transfer rate
+     * of the previous pass, in bytes per second. */
+    unsigned long long left, speed;
     unsigned long long rate_max;     /* peak rate on the network link */
     unsigned long long stop_told_ms; /* the downtime last set in QEMU */
     uint32_t slow;
-    bool slowed, switched;             /* switched: to post-copy */
+    /* `slowed` is set once QEMU has reached the requested throttling, and `switched` once the migration
+     * has switched to post-copy. */
+    bool slowed, switched;
     bool asked;                        /* the dirty rate measurement was started */
     unsigned long long dirty;          /* dirty rate in bytes per second; 0: not known yet */
     unsigned long long post_copy_sent; /* bytes sent so far */
@@ -68,7 +77,8 @@ bool steer(void *steer, const struct pace *p);
  * QEMU processes keep their part and wait, so the migration can be resumed for as long as both exist.
  */
 
-#define POST_COPY_STALL_MS 300000 /* limit without data; the guest is frozen meanwhile */
+/* How long post-copy may send no memory before it counts as stalled. The guest is frozen during that time. */
+#define POST_COPY_STALL_MS 300000
 
 /* Callback for struct job_watch: returns true if post-copy has sent no memory for POST_COPY_STALL_MS. The
  * argument is a struct steer. */

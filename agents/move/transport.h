@@ -13,17 +13,19 @@
 
 /* How this host reaches another node (route.h). */
 struct route {
-    char uri[512];     /* libvirt's URI */
-    char data_uri[80]; /* the URI for the memory; "": libvirt decides */
-    bool tls;          /* uses the cluster's certificates, which QEMU has too */
-    bool tunnelled;    /* the memory goes through libvirt's own connection */
+    char uri[512]; /* libvirt's URI */
+    /* The URI for the memory transfer. If it is "", libvirt chooses one. */
+    char data_uri[80];
+    /* The route uses TLS with the cluster's certificates, which QEMU has too. */
+    bool tls;
+    bool tunnelled; /* the memory goes through libvirt's own connection */
 };
 
 /* X(name, word): each word is a value of the option migration_transport. */
 #define CHANNELS(X)                                                                                          \
-    X(CHANNEL_AUTO, "auto")   /* TLS if both hosts have certificates; else memory is unencrypted */          \
+    X(CHANNEL_AUTO, "auto")   /* TLS if both hosts have certificates, otherwise unencrypted */               \
     X(CHANNEL_TLS, "tls")     /* only TLS with the cluster's certificates */                                 \
-    X(CHANNEL_PLAIN, "plain") /* libvirt as with `auto`; memory unencrypted */                               \
+    X(CHANNEL_PLAIN, "plain") /* like `auto`, but the memory is never encrypted */                           \
     X(CHANNEL_SSH, "ssh")     /* SSH, with the memory tunnelled through libvirt */
 
 enum channel {
@@ -65,7 +67,7 @@ const char *channel_used_name(const struct route *route, bool rdma);
     X(TRANSPORT_SINGLE, "single")     /* one stream */                                                       \
     X(TRANSPORT_PARALLEL, "parallel") /* several streams */                                                  \
     X(TRANSPORT_COMPRESSED,                                                                                  \
-      "compressed") /* only changes within a page; on a slow link, compress everything */                    \
+      "compressed") /* resends only a page's changes, or compresses all memory if the link is slow */        \
     X(TRANSPORT_RDMA, "rdma")
 
 enum transport {
@@ -83,8 +85,10 @@ enum transport transport_parse(const char *word);
 /* The inputs from which transport_choose() resolves `auto`. */
 struct transport_facts {
     unsigned long long memory; /* the VM's memory in bytes */
-    bool tls;                  /* encrypting one stream takes most of a CPU */
-    bool post_copy;            /* may be needed; with parallel streams it crashes the VM */
+    /* The memory is encrypted, which takes most of a CPU for a single stream. */
+    bool tls;
+    /* The migration may need post-copy, which crashes the VM if combined with parallel streams. */
+    bool post_copy;
 };
 enum transport transport_choose(const struct transport_facts *f);
 
@@ -112,8 +116,9 @@ enum method {
 
 /* The features that a migration can use, as far as the source knows. */
 struct method_facts {
-    bool mt;      /* the source's QEMU supports METHOD_MT */
-    bool streams; /* neither a tunnel nor post-copy rules out parallel streams */
+    bool mt; /* the source's QEMU supports METHOD_MT */
+    /* Parallel streams are possible, because neither a tunnel nor post-copy rules them out. */
+    bool streams;
 };
 
 /* Returns the method for a transport other than `auto`. */

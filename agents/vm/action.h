@@ -93,9 +93,13 @@ struct action_row {
     const char *params[ACTION_PARAMS_MAX]; /* parameters that must be set */
     const struct action_remote *remote;
 
-    const char *hangs; /* what to blame for a timeout; with NEEDS_LOCK, only for a silent child */
-    long silence_ms;   /* if not 0, passed to bounded_by_silence_if_long() */
-    struct bounded_last last_resort; /* optional, with NEEDS_LOCK */
+    /* The component that the error message blames if the action times out. With NEEDS_LOCK, it is used
+     * only if the child is silent for silence_ms. */
+    const char *hangs;
+    /* If not 0, how long the child may be silent before it counts as hung. See
+     * bounded_by_silence_if_long(). */
+    long silence_ms;
+    struct bounded_last last_resort; /* optional, and used only with NEEDS_LOCK */
     const char *failure;             /* if set, a->error is printed as "VM 'NAME': FAILURE: ERROR" */
 
     /* Optional. Checks parameters, and may adjust a->row. A negative result becomes OCF_ERR_CONFIGURED,

@@ -10,7 +10,8 @@
 int vm_check_blockers(const struct domain *live);
 /* Prints the VM's blocker if it has one, or "again" if that cannot be determined now. */
 void vm_report_blocker(virDomainPtr dom);
-/* A migration or save has failed with libvirt's `error`. If QEMU blocked it, the next report says so. */
+/* Call this after a migration or save has failed with libvirt's `error`. If QEMU blocked the operation,
+ * the next vm_report_blocker() reports that blocker. */
 void vm_note_refusal(virDomainPtr dom, const char *error);
 
 #endif

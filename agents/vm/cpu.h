@@ -31,8 +31,10 @@ void cpu_words_fini(struct cpu_words *words);
 /* A host's or a guest's CPU. Initialize it with zeros. */
 struct cpu {
     struct cpu_words features;
-    unsigned phys_bits; /* physical address bits; 0: unknown, or a guest's do not depend on its host */
-    bool from_host;     /* the guest takes its features or address bits from each host that it moves to */
+    /* The number of physical address bits, or 0 if unknown. It is also 0 for a guest whose address bits do
+     * not depend on its host. */
+    unsigned phys_bits;
+    bool from_host; /* the guest takes its features or address bits from each host that it moves to */
 };
 
 void cpu_fini(struct cpu *cpu);

@@ -11,9 +11,11 @@
 
 #include "base/pause.h"
 
-/* Needs a read-write connection. Never NULL, and not fatal if QEMU does not reply. */
+/* Asks QEMU for the guest's run state, which needs a read-write connection. Never returns NULL. If QEMU
+ * does not reply, the returned state is not `fatal`. */
 const struct run_state *guest_run_state(virDomainPtr dom);
-/* Asks QEMU only if libvirt cannot explain why the VM is paused. */
+/* Returns true if the guest can never continue. Asks QEMU only if libvirt cannot explain why the VM is
+ * paused. */
 bool guest_has_failed(virDomainPtr dom);
 /* Stops the QEMU of a failed guest, so that the cluster restarts the VM. Returns the action's failure. */
 int failed_guest_stop(virDomainPtr dom);

@@ -12,8 +12,11 @@
 #include "domain/needs.h"
 
 struct host_dependencies {
-    uint64_t files;    /* checksum of all dependencies outside volumes; 0: none */
-    char own[512];     /* the first of them, such as "its kernel '/srv/vmlinuz'", or "" */
+    /* A checksum of all dependencies outside the volumes, or 0 if there are none. */
+    uint64_t files;
+    /* Describes the first dependency outside the volumes, such as "its kernel '/srv/vmlinuz'". It is "" if
+     * there is none. */
+    char own[512];
     char lacks[512];   /* the first missing dependency, or "" */
     bool unnamed;      /* the VM has a file open that its path no longer leads to */
     const char *fixed; /* why a backing file's format prevents migration, or NULL */

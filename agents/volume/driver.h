@@ -17,8 +17,10 @@ struct volume {
     /* The OCF agents that mount the volume (common/ocf_agents.h). Saved here, because running these agents
      * clears SharedVolume's own parameters. */
     const char *agents;
-    const char *location; /* for a type without a mount: the source, or else the parameter `path` */
-    char path[PATH_MAX];  /* the mount point */
+    /* Where a volume without a mount is located. This is the source or, if that is empty, the parameter
+     * `path`. */
+    const char *location;
+    char path[PATH_MAX]; /* the mount point */
     char node[256];
     char stamp[PATH_MAX + 300]; /* this node's stamp file */
     /* VMs on block devices keep lock files open on a directory volume. These callbacks make the VMs open

@@ -42,7 +42,7 @@ struct mount_table {
     struct mount_table_entry {
         int id;
         const char *dev, *root, *point; /* device ("8:1"), mounted subtree, mount point */
-        const char *type;               /* "ext4"; "" if unknown */
+        const char *type;               /* the file system type, such as "ext4", or "" if unknown */
     } * mount;                          /* owned; in mount order */
     size_t n;
     char volumes[PATH_MAX]; /* VOLUME_DIR, without symbolic links */

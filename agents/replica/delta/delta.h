@@ -24,13 +24,16 @@
 #define DELTA_XML_MAX   (64 * 1024)
 
 struct delta_disk {
-    char name[32]; /* such as vda; letters, digits, '-', '_' and '.' (not first) */
+    /* The disk's name, such as vda. It has only letters, digits, '-', '_' and '.', and does not start with
+     * '.'. */
+    char name[32];
     uint64_t size; /* virtual size in bytes */
 };
 
 struct delta_head {
     uint64_t point; /* point numbers increase and are never reused */
-    uint64_t base;  /* the point that this delta applies to; 0: all-zero disks */
+    /* The point that this delta applies to, or 0 if it applies to disks that contain only zeros. */
+    uint64_t base;
     int64_t time_ms;
     uint32_t part; /* 0, 1, … */
     bool last;     /* this is the last part */
@@ -43,9 +46,9 @@ struct delta_head {
 struct delta_extent {
     unsigned disk; /* index into delta_head.disk */
     uint64_t offset;
-    uint32_t len; /* at most DELTA_BLOCK, unless zero */
+    uint32_t len; /* at most DELTA_BLOCK, unless `zero` is set */
     bool zero;
-    const void *data; /* valid until the next call; NULL if zero */
+    const void *data; /* valid until the next delta_next(); NULL if `zero` is set */
 };
 
 struct delta_writer;

@@ -12,8 +12,9 @@
 
 #define DELTA_MAGIC   "clsdelta"
 #define DELTA_VERSION 1
-#define DELTA_PREFIX  16 /* magic, version, length of the rest */
-#define DELTA_SUM     16 /* at the header's end: a 128-bit XXH3 of all preceding bytes */
+#define DELTA_PREFIX  16 /* bytes for the magic, the version and the remaining header length */
+/* The size of the checksum that ends the header: a 128-bit XXH3 of all preceding bytes. */
+#define DELTA_SUM 16
 #define DELTA_HEAD_MAX                                                                                       \
     (DELTA_PREFIX + 64 + DELTA_DISKS_MAX * (4 + sizeof(((struct delta_disk *)0)->name) + 8) +                \
      DELTA_XML_MAX + DELTA_SUM)
@@ -21,7 +22,8 @@
 #define DELTA_RUN_MAX (1u << 30) /* maximum run of zeros in one record, in bytes */
 
 enum delta_kind {
-    DELTA_END, /* offset is the record count; only the overall checksum follows */
+    /* The last record. Its `offset` holds the record count, and only the overall checksum follows it. */
+    DELTA_END,
     DELTA_ZEROS,
     DELTA_PLAIN,
     DELTA_ZSTD,

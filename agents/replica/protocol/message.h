@@ -46,18 +46,19 @@ enum request_kind {
     REQUEST_OFFER,
     REQUEST_DATA,
     REQUEST_SUMS,
-    REQUEST_WISHES,     /* polls for failover requests (H1) */
-    REQUEST_GIVE,       /* reports the progress of a failover */
-    REQUEST_MEMORY,     /* offers the VM's saved memory */
-    REQUEST_COME,       /* an operator at the primary site migrates the VM */
-    REQUEST_COME_LIVE,  /* with pre-copy; a separate type, so that an older site refuses it */
+    REQUEST_WISHES, /* polls for failover requests (H1) */
+    REQUEST_GIVE,   /* reports the progress of a failover */
+    REQUEST_MEMORY, /* offers the VM's saved memory */
+    REQUEST_COME,   /* an operator at the primary site migrates the VM */
+    /* Like REQUEST_COME, with pre-copy. It is a separate type so that an older site refuses it. */
+    REQUEST_COME_LIVE,
     REQUEST_MEMORY_PART /* offers the memory saved so far, while the VM runs */
 };
 
 struct request {
     enum request_kind kind;
     char vm[40], name[NAME_SIZE], disk[32];
-    uint64_t point, base, size, first; /* first is a block number */
+    uint64_t point, base, size, first; /* `first` is the first block whose checksum is requested */
     uint32_t part, points, count;
     /* The VM's priority and replication settings at the primary site. */
     char priority[16];

@@ -57,13 +57,16 @@ struct json_object *source_report_json(const struct source_report *w);
 struct replica_stats {
     int64_t point_ms; /* time of the newest complete point at the replica site */
     int64_t cycles_done, cycles_missed;
-    int64_t last_bytes, last_ms, mean_bytes, mean_ms; /* bytes sent and duration, per cycle */
+    /* The bytes sent and the duration, for the last cycle and as a mean per cycle. */
+    int64_t last_bytes, last_ms, mean_bytes, mean_ms;
     int64_t pending_bytes;
     int64_t tried_ms;                 /* missed cycles are counted up to this time */
     int64_t disk_bytes;               /* total size of the disks at the newest point; 0 if unknown */
     int64_t line_rate;                /* bytes per second in the last large cycle; 0 if none yet */
     int64_t copied_bytes, copy_bytes; /* progress of a full copy */
-    int64_t still;                    /* ID of the save that had paused the VM at that point, or 0 (H1) */
+    /* If the VM was paused for a save when a cycle captured its disks, the tag of that save (H1). 0 if
+     * there was no such cycle. */
+    int64_t still;
 };
 
 /* Reads a replica's statistics or, with `backup`, those in `backup.json`. Missing or damaged values are 0. */

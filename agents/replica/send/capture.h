@@ -20,22 +20,29 @@
 
 struct capture {
     const struct qmp *qmp;
-    struct mark_disks *disks; /* as left by marks_merge(), or without marks */
-    const char *socket;       /* QEMU creates it; must be short, and writable by QEMU's user */
-    const char *folder;       /* directory for the fleecing images */
-    uid_t uid;                /* QEMU's user */
+    /* The disks to read. They must have no marks, or be as marks_merge() left them. */
+    struct mark_disks *disks;
+    /* The path of the NBD socket that QEMU creates. It must be short, and writable by QEMU's user. */
+    const char *socket;
+    const char *folder; /* directory for the fleecing images */
+    uid_t uid;          /* QEMU's user */
     gid_t gid;
-    uint64_t since;   /* read the changes since this mark; 0 to read everything */
-    uint64_t point;   /* the mark to create; 0 for none, when continuing a read */
-    bool moment;      /* read a point-in-time view, instead of the live disks */
-    const char *uuid; /* selects the VM lock that a migrating agent takes; NULL for none */
-    bool leaving;     /* a migrating agent is waiting for this capture */
-    bool precopy;     /* a pre-copy migration waits for this capture (move/precopy.h) */
-    int turn;         /* lock fd that serializes replication and backup captures */
+    uint64_t since; /* read the changes since this mark; 0 to read everything */
+    /* The number of the mark to create, or 0 to create none, as when continuing an earlier read. */
+    uint64_t point;
+    bool moment; /* read a point-in-time view, instead of the live disks */
+    /* The VM's UUID, used to check whether a migrating agent holds the VM's lock. If NULL, no lock is
+     * checked or taken. */
+    const char *uuid;
+    bool leaving; /* a migrating agent is waiting for this capture */
+    bool precopy; /* a pre-copy migration waits for this capture (move/precopy.h) */
+    int turn;     /* lock fd that serializes replication and backup captures */
     /* Freezes (hold is true) or thaws the guest's file systems. May be NULL. */
     void (*freeze)(void *ctx, bool hold);
     void *ctx;
-    unsigned disk; /* with offset: where reading starts, and then its progress */
+    /* The caller sets `disk` and `offset` to where reading starts. capture_read() advances them as it
+     * reads. */
+    unsigned disk;
     uint64_t offset;
     bool serving;
     /* The signal settings from before the capture. */
@@ -77,6 +84,6 @@ int capture_clear(struct capture *c, struct err *e);
 /* Name prefix of the jobs, exports and nodes that a capture creates in QEMU. The disk's name follows it. */
 #define CAPTURE_PREFIX "clusterd-replica-"
 
-#define CAPTURE_LOCKS "/run/clusterd/vms" /* the agents' parameter lock_dir */
+#define CAPTURE_LOCKS "/run/clusterd/vms" /* must match the agents' parameter lock_dir */
 
 #endif

@@ -15,8 +15,10 @@
 
 /* A cycle's status, in memory shared with the scheduler, which reads it during and after the cycle. */
 struct cycle_status {
-    bool may_copy;      /* set by the scheduler; if false, a full copy fails with RC_BUSY */
-    bool copying;       /* a full copy is running: the first, or bitmaps were lost */
+    /* Set by the scheduler. If it is false, a cycle that needs a full copy fails with RC_BUSY. */
+    bool may_copy;
+    /* A full copy is running, because this is the first cycle or the bitmaps were lost. */
+    bool copying;
     uint64_t bytes, of; /* bytes read so far and in total, during a full copy */
     int64_t point_ms;   /* time of the replica's newest complete point; 0 if unknown */
     int64_t proven_ms;  /* time of the last successful boot test; 0 if none or unknown */

@@ -16,11 +16,11 @@ struct cycle {
     struct cycle_status *news;
     struct source *vm;
     struct spool spool;
-    uint64_t large; /* CYCLE_LARGE */
+    uint64_t large; /* the size from which changes count as large; normally CYCLE_LARGE */
     struct replica_stats figures;
     struct replica_state there; /* the replica's state */
     uint64_t base;              /* the replica's point, complete or not, that the next delta builds on */
-    uint64_t since;             /* the mark that records what the base lacks */
+    uint64_t since;             /* the mark that records the writes which `base` does not have */
     uint64_t number;            /* the last number used for a point or mark */
     uint64_t bytes;             /* bytes sent */
     struct delta_head head;
@@ -30,7 +30,8 @@ struct cycle {
     unsigned sum_disk;
     uint64_t sum_first;
     size_t sums;
-    uint64_t *counted; /* not NULL during count_bytes_to_copy() */
+    /* If not NULL, the bytes to send are only added up here (count_bytes_to_copy()). */
+    uint64_t *counted;
 };
 
 /* Runs the cycle for a VM whose source is already open. */

@@ -16,14 +16,15 @@
 #include "replica/delta/delta.h"
 #include "base/qmp.h"
 
-#define MARKS_MAX 16 /* per disk; clusterd never creates more */
+#define MARKS_MAX 16 /* the most marks that clusterd ever creates on one disk */
 
 struct mark {
     uint64_t number;
     uint64_t dirty; /* bytes written since the mark, in whole blocks */
-    bool sound;     /* not inconsistent, as after QEMU was killed */
-    bool counts;    /* still recording writes */
-    char node[64];  /* the block node with the bitmap: the top image or a backing file */
+    /* The bitmap is consistent. It can become inconsistent if QEMU is killed. */
+    bool sound;
+    bool counts;   /* still recording writes */
+    char node[64]; /* the block node with the bitmap: the top image or a backing file */
 };
 
 struct mark_disk {
@@ -31,7 +32,8 @@ struct mark_disk {
     char device[64]; /* its alias in the domain XML, such as virtio-disk0 */
     bool backup;     /* use the backup marks, which are separate from replication's */
     bool no_file;    /* a block device or network disk, which stores no bitmaps (STORAGE_TRACK) */
-    bool read_only;  /* stored bitmaps are ignored, because QEMU cannot change them */
+    /* The disk is read-only. Its stored bitmaps are ignored, because QEMU cannot change them. */
+    bool read_only;
     /* Set by marks_query(). */
     char node[64]; /* QEMU's node name of the top image */
     uint64_t size;

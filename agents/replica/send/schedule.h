@@ -8,12 +8,14 @@
 #include "replica/send/cycle.h"
 #include "replica/protocol/work.h"
 
-#define SCHEDULE_PARALLEL 4 /* parallel cycles; the same number of full copies may run besides */
+/* The maximum number of parallel cycles. The same number of full copies may run in addition. */
+#define SCHEDULE_PARALLEL 4
 
 /* The scheduling state of one replicated VM that this node owns. Times are monotonic milliseconds. */
 struct schedule_entry {
     char uuid[40];
-    int64_t due, since;                  /* time of the next cycle; time when scheduling began */
+    /* When the next cycle is due, and when scheduling of this VM began. */
+    int64_t due, since;
     bool runs;                           /* a task for this VM is running */
     bool copies;                         /* its cycle is making a full copy */
     bool rests;                          /* its cycle began while the VM was stopped */

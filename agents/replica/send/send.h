@@ -18,7 +18,7 @@ struct sender {
     const struct work_site *site;
     const struct work_vm *vm;
     const char *pki;
-    const char *definition; /* of a stopped VM (source.h); NULL if it is running */
+    const char *definition; /* the VM's definition if it is stopped (source.h), or NULL if it runs */
     bool backup;            /* the target is a backup directory (backup.c), not a site */
     bool precopy;           /* QEMU is migrating the VM for switchover_precopy() */
     struct wire *wire;      /* NULL if not connected */
@@ -26,7 +26,8 @@ struct sender {
     bool taken_over;        /* the other site has reported a takeover (H2) */
     int64_t pending;        /* unsent bytes to report to the other site; -1 if unknown */
     void (*alive)(void);    /* called on any progress; may be NULL */
-    /* With `definition`: returns true if the VM has not been started since the cycle began. May be NULL. */
+    /* Used only if `definition` is set. Returns true if the VM has not been started since the cycle began.
+     * May be NULL. */
     bool (*stayed_off)(const struct sender *s);
     const struct daemon *daemon; /* the replicator's link to clusterd; NULL in a backup */
 };

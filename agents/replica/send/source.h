@@ -14,9 +14,10 @@ struct source {
     struct mark_disks disks;
     struct capture capture;
     char socket[128], uuid[40];
-    char *xml;               /* the VM's definition; owned */
-    bool agent;              /* the guest agent is connected */
-    virConnectPtr keeper;    /* for a stopped VM, keeps the helper QEMU alive; else NULL */
+    char *xml;  /* the VM's definition; owned */
+    bool agent; /* the guest agent is connected */
+    /* For a stopped VM, the connection that keeps the helper QEMU alive. NULL for a running VM. */
+    virConnectPtr keeper;
     struct offline *offline; /* for a stopped VM, cleanup data for source_close(); owned */
 };
 

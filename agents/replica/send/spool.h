@@ -14,13 +14,15 @@
 
 struct spool {
     char folder[4096];
-    bool backup;              /* set by the caller to use only the backup's files */
-    uint64_t part;            /* SPOOL_PART */
-    uint64_t fits;            /* further size limit for the open file, from the free space */
-    struct delta_head head;   /* of the point that is being written */
+    bool backup;   /* set by the caller to use only the backup's files */
+    uint64_t part; /* the size at which a part is closed; normally SPOOL_PART */
+    /* A second size limit for the open file, derived from the volume's free space. */
+    uint64_t fits;
+    struct delta_head head;   /* the header of the point that is being written */
     struct delta_writer *out; /* NULL if no file is open */
     int fd;
-    uint64_t stored, changed; /* totals of the closed files since spool_begin() */
+    /* The totals from delta_size() for all files that were closed since spool_begin(). */
+    uint64_t stored, changed;
 };
 
 /* Opens a VM's spool on the volume at the path `volume`, and creates its directory. */

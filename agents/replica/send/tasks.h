@@ -25,9 +25,11 @@ struct task {
     char site[NAME_SIZE];           /* the task's site */
     int64_t begin;
     int rc;
-    struct cycle_status news; /* of a cycle */
+    struct cycle_status news; /* the cycle's status, if the task is a cycle */
     bool paired;              /* the other site has accepted our secret */
-    uint64_t asked;           /* number of the takeover query; taken_over is its answer (H2) */
+    /* The number of the query whether the other site has taken the VM over (H2). taken_over receives the
+     * answer. */
+    uint64_t asked;
     bool taken_over;
     bool open; /* the failover request is still pending (H1) */
 };

@@ -22,8 +22,9 @@
 #include "replica/delta/delta.h"
 
 #define STORE_POINTS_MAX 256
-#define STORE_KEEP_MAX   (STORE_POINTS_MAX - 1) /* not counting the newest point */
-#define STORE_DELTA_MAX  (1ull << 30)           /* per file; larger transfers come in parts */
+#define STORE_KEEP_MAX   (STORE_POINTS_MAX - 1) /* the most recovery points, not counting the newest point */
+/* The maximum size of one delta file. Larger transfers come in parts. */
+#define STORE_DELTA_MAX (1ull << 30)
 
 enum store_state {
     STORE_RECEIVING,
@@ -47,7 +48,9 @@ struct store_settings {
 struct store_point {
     uint64_t point; /* 0 if there is none yet */
     int64_t time_ms;
-    bool quiesced, kept; /* kept: retained as a recovery point */
+    /* `quiesced` means that the guest's file systems were frozen. `kept` means that the point is retained
+     * as a recovery point. */
+    bool quiesced, kept;
 };
 
 struct store {
@@ -68,11 +71,13 @@ struct store {
     int64_t still_ms; /* when the VM was paused, by this site's clock */
     char memory[33];  /* checksum of the memory received for that request, or "" */
     struct store_settings terms;
-    uint32_t keep;  /* hourly recovery points to keep; the caller may change it */
-    bool each;      /* keep every point, as backups do; set by the caller */
-    uint64_t limit; /* quota in bytes for the site's replicas, or 0; set by the caller */
-    unsigned tests; /* number of test copies; their backing layers are frozen */
-    int lock;       /* -1 if opened read-only */
+    uint32_t keep; /* hourly recovery points to keep; the caller may change it */
+    bool each;     /* keep every point, as backups do; set by the caller */
+    /* The quota in bytes for all replicas from this site, or 0 for no limit. The caller sets it. */
+    uint64_t limit;
+    /* The number of test copies. The layers that they use as backing files are not changed. */
+    unsigned tests;
+    int lock; /* the descriptor of store.lock, or -1 if the store is read-only */
     struct store_index *has;
 };
 

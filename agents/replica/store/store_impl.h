@@ -43,8 +43,10 @@ struct test_copy {
 struct store_index {
     struct layer *layer[STORE_LAYERS_MAX]; /* owned; bottom layer first */
     unsigned layers;
-    struct layer *own; /* owned; the VM's overlays after a failover; `at` is their base point */
-    uint32_t image;    /* the number for the next image file */
+    /* The overlays that the VM writes to after a failover, or NULL; owned. Their member `at` is the point
+     * that they are based on. */
+    struct layer *own;
+    uint32_t image; /* the number for the next image file */
     struct test_copy test[STORE_TESTS_MAX];
     struct pending_delta waiting[STORE_WAITING_MAX]; /* in the order to apply them */
     unsigned waitings;
