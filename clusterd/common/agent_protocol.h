@@ -353,11 +353,13 @@ enum { META_PARAMS(X) };
 
 /* Where clusterd sends an agent's result. The last three routes copy it into a journal entry. */
 enum result_route {
-    TO_LOG = 0,        /* logged, but not interpreted */
-    TO_SHELL = 1,      /* read by the shell, as RESULT_key */
-    TO_JOB = 2,        /* EV_JOB_RESULT and EV_VOLUME_SEEN, in the order of the list */
-    TO_HOST = 4,       /* EV_VM_HOST, in the order of the list */
-    TO_DEFINITION = 8, /* the entry with a VM's changed definition: every such line, in the agent's order */
+    TO_LOG = 0,   /* logged, but not interpreted */
+    TO_SHELL = 1, /* read by the shell, as RESULT_key */
+    TO_JOB = 2,   /* Copied into EV_JOB_RESULT and EV_VOLUME_SEEN, in the order of AGENT_RESULTS. */
+    TO_HOST = 4,  /* Copied into EV_VM_HOST, in the order of AGENT_RESULTS. */
+    /* Every line with this key is copied, in the agent's order, into the entry that records a VM's changed
+     * definition. */
+    TO_DEFINITION = 8,
 };
 
 struct result_row {
@@ -366,8 +368,12 @@ struct result_row {
     const char *stored_as; /* the key in the journal; NULL: same as `key` */
     /* For TO_JOB and TO_HOST: */
     unsigned level; /* the result is dropped below this feature level (A13) */
-    unsigned size;  /* a value that needs more bytes, with its NUL, is dropped; 0: TEXT_SIZE */
-    bool repeats;   /* every line is copied, whatever its size; otherwise only the last one */
+    /* Maximum size of the value in bytes, including the NUL. Longer values are dropped. If this is 0, the
+     * limit is TEXT_SIZE. */
+    unsigned size;
+    /* If true, every line with this key is copied, and `size` does not apply. If false, only the last line
+     * with this key is copied. */
+    bool repeats;
 };
 
 /* X(key, members of struct result_row). The tables of `inventory`, `guests`, `checks` and `load` have their
@@ -385,11 +391,13 @@ struct result_row {
     X(copied, .to = TO_JOB)                  /* statistics of a disk copy */                                 \
     X(stays, .to = TO_JOB)                   /* a file that was not moved or deleted, and why */             \
     X(there, .to = TO_JOB)                   /* H1: state of the VM on the external host */                  \
-    X(host, .to = TO_JOB | TO_SHELL) /* external host's UUID; in `processors`, marks the host's own lists */ \
-    X(abroad, .to = TO_JOB)          /* H1: whether the VM has left the external host */                     \
-    X(settled, .to = TO_JOB)         /* D2: whether it is known which files the VM uses */                   \
-    X(luns, .to = TO_JOB)            /* world wide names of a volume's disks */                              \
-    X(dead, .to = TO_JOB)            /* D8: no write reaches the storage any more */                         \
+    /* The external host's UUID. In the output of `processors`, it marks the preceding lists as those of     \
+     * this host. */                                                                                         \
+    X(host, .to = TO_JOB | TO_SHELL)                                                                         \
+    X(abroad, .to = TO_JOB)                  /* H1: whether the VM has left the external host */             \
+    X(settled, .to = TO_JOB)                 /* D2: whether it is known which files the VM uses */           \
+    X(luns, .to = TO_JOB)                    /* world wide names of a volume's disks */                      \
+    X(dead, .to = TO_JOB)                    /* D8: no write reaches the storage any more */                 \
     X(network, .to = TO_JOB | TO_DEFINITION) /* the network that a migration used, or a network of the VM */ \
     X(passed, .to = TO_JOB)                  /* why a migration skipped other networks */                    \
     X(migrated, .to = TO_JOB)                /* statistics of a live migration */                            \
@@ -414,7 +422,7 @@ struct result_row {
     X(files, .to = TO_HOST) /* checksum of the VM's host-local files */                                      \
     X(own, .to = TO_HOST)   /* the first host-local file */                                                  \
     X(fixed, .to = TO_HOST) /* why the VM can neither migrate live nor be saved */                           \
-    /* The same, for the reasons in domain/blockers.h. `disks` prints it for the running VM. */              \
+    /* Like `fixed`, but for the reasons in domain/blockers.h. `disks` prints it for the running VM. */      \
     X(blocker, .to = TO_HOST | TO_SHELL, .level = 8, .stored_as = "fixed")                                   \
     X(unnamed, .to = TO_HOST)             /* the VM runs on a deleted file */                                \
     X(lacks, .to = TO_SHELL)              /* the resource that the host lacks */                             \
@@ -431,7 +439,7 @@ struct result_row {
     X(stuck_live, .to = TO_DEFINITION) /* the VM cannot migrate live until it restarts */                    \
     X(next_is, .to = TO_DEFINITION)    /* "done": the pending definition is in effect */                     \
     X(xml, .to = TO_SHELL)             /* a piece of the domain XML */                                       \
-    X(moved, .to = TO_SHELL)           /* describes the change */                                            \
+    X(moved, .to = TO_SHELL)           /* describes how the definition has changed */                        \
     X(disks, .to = TO_SHELL)           /* ends the definition */                                             \
     X(next, .to = TO_SHELL)            /* ends the pending definition */                                     \
     X(event, .to = TO_SHELL)           /* a snapshot that could not be kept */                               \
@@ -446,8 +454,8 @@ struct result_row {
     X(models, .to = TO_SHELL)                                                                                \
     X(offers, .to = TO_SHELL)  /* host features, as in domain/features.h */                                  \
     X(machine, .to = TO_SHELL) /* "UUID TYPE" of a running VM */                                             \
-    X(vm, .to = TO_SHELL)      /* the VM that the lists describe */                                          \
-    X(end, .to = TO_SHELL)     /* new lists follow */                                                        \
+    X(vm, .to = TO_SHELL)      /* the VM that the preceding lists describe */                                \
+    X(end, .to = TO_SHELL)     /* ends one group of lists */                                                 \
     /* Results of SharedVolume's `verify` (D9). */                                                           \
     X(nonce, .to = TO_SHELL)                                                                                 \
     X(full, .to = TO_SHELL)      /* there is no space for the next nonce */                                  \

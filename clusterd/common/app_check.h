@@ -15,7 +15,8 @@ enum app_check_kind { APP_CHECK_TCP, APP_CHECK_HTTP, APP_CHECK_AGENT };
 
 struct app_check {
     enum app_check_kind kind;
-    char address[SUBNET_ADDRESS]; /* empty: use the addresses that the guest agent reports */
+    /* If this is empty, the check uses the addresses that the guest agent reports. */
+    char address[SUBNET_ADDRESS];
     uint16_t port;
     char target[APP_CHECK_SIZE]; /* the HTTP path, or the program and its arguments */
 };

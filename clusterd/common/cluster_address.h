@@ -18,7 +18,7 @@ struct host_address {
     char address[SUBNET_ADDRESS]; /* canonical, as inet_ntop() writes it */
     unsigned prefix;
     unsigned interface; /* the kernel's index */
-    bool floating;      /* clusterd assigned it, so it is not the host's own */
+    bool floating;      /* True if clusterd assigned this address as the cluster's floating address. */
 };
 
 /* Writes the canonical form, which is empty for "none" and "". Returns 0 or RC_USAGE. */

@@ -16,7 +16,7 @@ enum guest_address_kind { GUEST_ADDRESS, GUEST_GATEWAY, GUEST_DNS };
 struct guest_address {
     enum guest_address_kind kind;
     bool six;      /* IPv6 */
-    char text[64]; /* "10.2.0.15/24"; no prefix for a gateway or DNS server */
+    char text[64]; /* The address, such as "10.2.0.15/24". A gateway or DNS server has no prefix length. */
 };
 
 /* Parses the list item at *at and advances *at. Returns false at the end of the list, or at an invalid

@@ -14,18 +14,23 @@
 
 #include "common/buf.h"
 
-#define IMAGE_PATH_SIZE  300         /* so that an escaped entry fits one line of agent output */
+/* The size limit for a path. It ensures that an escaped entry fits in one line of agent output. */
+#define IMAGE_PATH_SIZE  300
 #define IMAGE_RECORD_MAX (32 * 1024) /* bytes recorded for one VM */
 #define IMAGE_RULE       " (D10)"    /* suffix of a start error that an operator can override */
-/* Suffix of a marker file: a backup or replica has the image open. */
+/* Suffix of the marker file that exists while a backup or replication has the image open. */
 #define IMAGE_OPEN_MARK ".clusterd-open"
 
 enum image_kind {
     IMAGE_DISK,    /* the file that the guest writes to */
     IMAGE_BACKING, /* a backing file or data file of a disk */
     IMAGE_LOST,    /* a disk or backing file that was deleted or replaced while in use (D11) */
-    IMAGE_OVERLAY, /* an overlay of a disk that the VM writes to anyway: reported, never blocks a start */
-    IMAGE_KNOWN,   /* a file that may be such an overlay: not reported, never blocks a start */
+    /* An overlay whose backing file is a disk that the VM still writes to. It is reported, but never
+     * blocks a start. */
+    IMAGE_OVERLAY,
+    /* A file that might be an overlay of one of the VM's disks. It is not reported, and never blocks a
+     * start. */
+    IMAGE_KNOWN,
     /* Only given to the agent, never recorded: */
     IMAGE_OTHER, /* a disk of another VM, which may be an overlay */
     IMAGE_SKIP,  /* a disk of another VM that is known not to be an overlay */
@@ -41,8 +46,8 @@ struct image_entry {
     char path[IMAGE_PATH_SIZE];
 };
 
-/* Reads the entry at *at and advances. False at the end, for NULL, or at a malformed entry (*at stays there).
- */
+/* Reads the entry at *at and advances *at. Returns false at the end of the list, if *at is NULL, or if the
+ * entry is malformed. *at then still points to the malformed entry. */
 bool image_list_next(const char **at, struct image_entry *out);
 /* Whether the whole text consists of entries. */
 bool image_list_is_valid(const char *text);

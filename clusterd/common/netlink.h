@@ -15,7 +15,8 @@
 
 /* The caller frees *list, also after a failure. */
 int netlink_addresses(struct host_address **list, unsigned *n);
-/* Adds the floating address, or restarts its lifetime. Without `renew`, it must not exist yet. */
+/* Adds the floating address. If it already exists, the call restarts its lifetime if `renew` is set, and
+ * fails otherwise. */
 int netlink_add_floating(const char *address, unsigned interface, bool renew);
 int netlink_remove_floating(const char *address, unsigned interface);
 

@@ -17,7 +17,8 @@
 struct origin {
     char path[PATH_MAX];
     struct stat st;
-    const char *obstacle; /* why the file cannot be reused, such as "has been modified"; NULL: it can */
+    /* Why the file cannot be reused, such as "has been modified". NULL if the file can be reused. */
+    const char *obstacle;
 };
 
 /* Formats the record for a kept file. */

@@ -20,7 +20,8 @@ enum {
 };
 extern const uint32_t tally_bounds[TALLY_BOUND_COUNT];
 
-enum tally_cause { TALLY_NODE, TALLY_VM, TALLY_CAUSES }; /* node loss; unexpected VM stop */
+/* What a VM recovered from: the loss of its node (TALLY_NODE), or its own unexpected stop (TALLY_VM). */
+enum tally_cause { TALLY_NODE, TALLY_VM, TALLY_CAUSES };
 
 #define TALLY_OP_STATES 6 /* equals OPS_STATES */
 

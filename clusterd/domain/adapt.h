@@ -18,7 +18,7 @@
 /* A cluster volume. Each node sees the directory `source` as VOLUME_DIR/NAME. */
 struct domain_volume {
     const char *name, *source;
-    bool devices; /* block devices or network disks, which keep their own paths */
+    bool devices; /* True if the volume holds block devices or network disks, which keep their own paths. */
 };
 
 /* The settings for a VM that arrives from an external host. All pointers are borrowed. */
@@ -84,9 +84,9 @@ bool adapt_is_shared(const struct domain *d, const char *target);
 void adapt_local_media(struct domain *d, const char *volume_dir, struct buf *said);
 /* Changes on_reboot from 'destroy', which only an installation needs, to 'restart'. */
 void adapt_on_reboot(struct domain *d, struct buf *said);
-/* Gives each network interface without a MAC address one that is in none of the n other domain XMLs.
- * *chance is the random start of the search. If chance is NULL, only reports that addresses will be
- * assigned. */
+/* Assigns a MAC address to each network interface that has none, avoiding the addresses in the n other
+ * domain XMLs. *chance is the random start of the search. If chance is NULL, only reports that addresses
+ * will be assigned. */
 void adapt_macs(struct domain *d, const char *const *other, unsigned n, const uint32_t *chance,
                 struct buf *said);
 /* If the XML is from a running domain (it has an id), removes the runtime data that would tie the next

@@ -8,7 +8,8 @@
 
 #include "domain/domain.h"
 
-/* The first blocker, with its remedy, as a static text that can follow "because". NULL: there is none. */
+/* Returns the first such setting and its remedy, or NULL if there is none. The text is static, and can
+ * follow the word "because" in a message. */
 const char *domain_blocker(const struct domain *d);
 
 /* Whether the domain has a device or a QEMU argument for which QEMU may block migration. */

@@ -6,7 +6,8 @@
 
 #define CHANGE_TEXT_SIZE 200
 #define CHANGES_MAX      128
-#define CHANGE_LIST_SIZE 380 /* the cluster state stores one list per VM */
+/* Size of a change list's text. The cluster state stores one such list for each VM. */
+#define CHANGE_LIST_SIZE 380
 
 enum change_part {
     CHANGE_MEMORY,     /* the current memory size */
@@ -21,7 +22,9 @@ enum change_part {
 
 struct domain_change {
     enum change_part part;
-    struct _xmlNode *was, *is;   /* borrowed old and new element; NULL if added or removed */
+    /* The old and the new element (borrowed). `was` is NULL for an added element, and `is` for a removed
+     * one. */
+    struct _xmlNode *was, *is;
     char text[CHANGE_TEXT_SIZE]; /* for messages, such as "disk vdb added" */
 };
 

@@ -24,7 +24,7 @@
 /* Names of the host's QEMU that only some distributions have. */
 #define EMULATOR_LINKS "/usr/bin/kvm", "/usr/bin/qemu-kvm", "/usr/libexec/qemu-kvm"
 
-#define OFFER_SIZE 256 /* of one value */
+#define OFFER_SIZE 256 /* buffer size for the VALUE of one offer */
 
 enum feature {
     FEATURE_ARCH,

@@ -21,16 +21,20 @@
 typedef bool domain_same_file(const char *a, const char *b);
 
 struct follow {
-    bool whole;                    /* compare everything, not only the disk images */
-    uint64_t (*balloon_kib)(void); /* optional; returns the balloon's size, or 0 while it is changing */
-    domain_same_file *same;        /* optional; recognises an image that the VM has open under another path */
-    struct buf changed;            /* output: a description of the changes; empty if none */
-    struct buf images;      /* output, after a change: one "image: PATH" line per disk, or "below: PATH" per
-                               backing file */
-    struct buf next_images; /* output: the same list for the pending definition */
+    bool whole; /* if true, compare the whole domain; if false, only the disk images */
+    /* Returns the memory balloon's size, or 0 while the size is changing. May be NULL. */
+    uint64_t (*balloon_kib)(void);
+    /* Recognises an image that the VM has open under another path. May be NULL. */
+    domain_same_file *same;
+    struct buf changed; /* output: a description of the changes; empty if none */
+    /* If the definition has changed, receives a line "image: PATH" for each disk and a line "below: PATH"
+     * for each backing file. */
+    struct buf images;
+    struct buf next_images; /* Receives the lines described for `images`, but for the pending definition. */
     struct buf apart;       /* output: host-local devices, which are not added to the definition */
-    const struct domain
-        *admitted; /* internal: an attached disk stays <shareable/> only if this domain shares it (S8) */
+    /* For internal use. A disk that was attached to the running VM stays <shareable/> only if this
+     * definition also marks it as shareable (S8). */
+    const struct domain *admitted;
 };
 
 void follow_fini(struct follow *f);

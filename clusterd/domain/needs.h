@@ -45,7 +45,7 @@ struct domain_needs {
     struct domain_need *v; /* owned */
     size_t n;
     const char *fixed;   /* why the VM cannot be live-migrated or saved, or NULL */
-    const char *blocker; /* another such reason, from blockers.h */
+    const char *blocker; /* a second reason like `fixed`, found by domain_blocker(), or NULL */
 };
 
 /* Initialises out and lists the domain's dependencies. Returns RC_OK or RC_NO_MEMORY; call

@@ -11,9 +11,11 @@
 #define QEMU_DISK_PATH_SIZE 1024
 
 struct qemu_disk {
-    struct _xmlNode *node;          /* the <qemu:arg> with the option's value */
-    char path[QEMU_DISK_PATH_SIZE]; /* a file, a URL or a network protocol; "" if another argument names it */
-    char format[16];                /* "" if not given */
+    struct _xmlNode *node; /* the <qemu:arg> with the option's value */
+    /* The disk's file, URL or network protocol. It is "" if another QEMU argument names the disk's
+     * location. */
+    char path[QEMU_DISK_PATH_SIZE];
+    char format[16]; /* "" if not given */
     bool writable;
 };
 

@@ -37,23 +37,27 @@ struct jlog;
 
 struct wit_label {
     struct journal_uuid cluster;
-    uint64_t incarnation; /* 0: the disk has no usable label */
-    uint32_t slots;       /* number of areas; higher node IDs have none */
-    uint64_t half;        /* bytes in half an area; stored because nodes may see different disk sizes */
+    uint64_t incarnation; /* changes at each initialization; 0 if the disk has no usable label */
+    uint32_t slots;       /* The number of areas on the disk. A node with a higher ID has no area. */
+    /* The size of half an area in bytes. The label stores it, because nodes may see different disk sizes. */
+    uint64_t half;
 };
 
 struct wit_copy {
-    uint64_t gen; /* generation, repeated in each batch; 0: there is no copy */
+    /* The generation number that identifies this copy, or 0 if there is no copy. Each batch repeats this
+     * number. */
+    uint64_t gen;
     uint8_t half;
     struct journal_snapshot snapshot; /* the snapshot that the copy begins with */
     uint64_t end;                     /* bytes used in the half */
-    uint64_t last, last_term;         /* the last entry within `end`; more batches may follow */
+    /* Index and term of the last entry in the first `end` bytes. More batches may follow on the disk. */
+    uint64_t last, last_term;
     struct hash last_chain;
 };
 
 struct wit_head {
     uint64_t incarnation; /* the witness's incarnation */
-    uint32_t node;        /* 0: there is no valid header */
+    uint32_t node;        /* the node that wrote the header, or 0 if there is no valid header */
     uint64_t session;     /* session of the node's clusterd */
     uint64_t beat;        /* heartbeat, incremented with each write */
     uint64_t promise;     /* the highest term for which the node has requested the vote */
@@ -62,7 +66,9 @@ struct wit_head {
 };
 
 struct wit_batch {
-    uint64_t prev; /* the preceding entry; the batch replaces any later entries of the copy */
+    /* Index of the entry that precedes this batch. The batch replaces all entries of the copy after that
+     * index. */
+    uint64_t prev;
     struct hash prev_chain;
     unsigned n;
     struct rd entries;
@@ -102,8 +108,9 @@ enum wit_io_kind {
 struct wit_peer {
     struct wit_head head;
     uint64_t beat_ms; /* when the node's heartbeat was last seen to change */
-    bool scanned;     /* head.copy has the copy's true last entry, as of the last poll */
-    bool bad;         /* the node's copy is unusable */
+    /* True if head.copy is known to name the last entry that the node's copy had at the last poll. */
+    bool scanned;
+    bool bad; /* the node's copy is unusable */
 };
 
 struct jwitness {
@@ -113,33 +120,48 @@ struct jwitness {
     uint64_t seq, len, asked_ms;
     uint64_t took_ms;  /* duration of the last poll (WIT_LOOK) */
     uint64_t wrote_ms; /* duration of the last write */
-    uint64_t pause_ms; /* no I/O before this time, after a failure */
+    uint64_t pause_ms; /* After an I/O has failed, no new I/O starts before this time. */
     uint64_t answered_ms;
     bool here;
     char why[JOURNAL_TEXT_MAX];
 
     struct wit_label label;
-    bool strange;          /* the disk holds foreign data */
-    uint64_t forgetful;    /* an incarnation in which the disk lost written data; 0: none */
-    uint64_t formatted;    /* incarnation that this node initialized, until it is a member; 0: none */
-    struct wit_head own;   /* this node's header as on the disk; node 0: not read yet */
+    bool strange; /* the disk holds foreign data */
+    /* The incarnation in which the disk was found to have lost written data, or 0. A label with this
+     * incarnation is not used. */
+    uint64_t forgetful;
+    /* The incarnation that this node gave the disk when it last initialized it, or 0 if it has not done so
+     * since opening the disk. */
+    uint64_t formatted;
+    /* This node's header as it is stored on the disk. own.node is 0 until the header has been read. */
+    struct wit_head own;
     uint64_t beats;        /* the highest beat that is certainly on the disk */
     uint64_t written;      /* the beat that is being written */
-    struct wit_copy copy;  /* the copy that this session writes; gen 0: none */
-    struct wit_copy grown; /* that copy after the batch that is being written */
+    struct wit_copy copy;  /* The copy that this clusterd session writes. copy.gen is 0 if there is none. */
+    struct wit_copy grown; /* The value that `copy` gets once the current batch has been written. */
     uint64_t gens;
-    uint64_t wrote;     /* last entry of the published copy when the last poll began; 0: none */
-    bool look_due;      /* something was written since the last poll */
-    bool copy_first;    /* the disk is slow, so the copy goes before the overdue header */
-    uint64_t kept_ms;   /* since when our vote for another node has delayed loading a copy, or 0 */
+    /* The last entry of this node's copy when the last poll began. It is 0 if this node's header did not
+     * refer to that copy yet. */
+    uint64_t wrote;
+    bool look_due; /* something was written since the last poll */
+    /* True if the disk is so slow that a header was already due when the last poll finished. The copy is
+     * then written before the header. */
+    bool copy_first;
+    /* When this node began to delay loading a copy because it has voted for another node, or 0 if there is
+     * no delay. */
+    uint64_t kept_ms;
     uint32_t looked_at; /* the last poll read the headers up to this node ID */
-    uint64_t beat_ms, look_ms, follow_ms; /* when the next header, poll and follower's batch are due */
-    struct wit_peer *peer;                /* owned array, indexed by node ID */
+    /* When the next header write, the next poll, and a follower's next batch of entries are due. */
+    uint64_t beat_ms, look_ms, follow_ms;
+    struct wit_peer *peer; /* owned array, indexed by node ID */
     struct {
-        uint32_t node; /* the node whose copy is being read; 0: none */
-        bool take;     /* load the whole copy; otherwise only find its last entry */
-        bool blob;     /* the snapshot is being read; the batches follow */
-        uint64_t at;   /* offset in the half of the next read; `start` is the offset of `data` */
+        uint32_t node; /* the node whose copy is being read, or 0 */
+        /* If true, the whole copy is loaded. If false, the scan only finds the copy's last entry. */
+        bool take;
+        bool blob; /* true while the snapshot is being read, before the batches */
+        /* `at` is the offset of the next read, and `start` is the offset from which `data` was read. Both
+         * are relative to the half that holds the copy. */
+        uint64_t at;
         uint64_t start;
         size_t parsed; /* bytes of `data` that have been parsed */
         struct buf data, snapshot;
@@ -188,8 +210,8 @@ bool wit_copy_is_due(const struct journal *j);
 void wit_continue_copy(struct journal *j);
 
 /* ---- witness_take.c: reading the copies and loading missing entries ---- */
-/* Begins to read a node's copy: completely in order to load it if `take` is set, otherwise only to find
- * its last entry. */
+/* Begins to read a node's copy. If `take` is set, reads the whole copy in order to load it. Otherwise only
+ * finds its last entry. */
 void wit_scan(struct journal *j, uint32_t node, bool take);
 void wit_continue_scan(struct journal *j);
 void wit_scan_read_done(struct journal *j, const uint8_t *data, uint64_t len);

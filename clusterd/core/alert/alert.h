@@ -16,8 +16,9 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-#define ALERTS_MAX  32
-#define NOTICES_MAX 100 /* queue length; on overflow the oldest is dropped and counted as missed */
+#define ALERTS_MAX 32
+/* Maximum length of the queue. If it overflows, the oldest notice is dropped and counted as missed. */
+#define NOTICES_MAX 100
 /* Attempts to send one notice; with the delays between them, they take two hours. After that, each notice
  * gets only one attempt, until a delivery succeeds. */
 #define ALERT_TRIES    20
@@ -77,9 +78,11 @@ struct notice_baseline {
     struct job job;
     uint64_t op; /* the operation of the VM that the entry refers to */
     int64_t end_ms;
-    bool spent, broken; /* all fence devices of the node have been tried; the volume has an error */
-    uint32_t unproven;  /* number of the site's replicas that failed their test boot */
-    node_set lost;      /* nodes that have lost the volume */
+    /* `spent` is true if all fence devices of the node have been tried. `broken` is true if the volume has
+     * an error. */
+    bool spent, broken;
+    uint32_t unproven; /* number of the site's replicas that failed their test boot */
+    node_set lost;     /* nodes that have lost the volume */
     char subject[NAME_SIZE], node[NAME_SIZE];
     char text[TEXT_SIZE]; /* the entry's description from core_describe() */
 };

@@ -23,8 +23,8 @@ const struct vm *exclusive_user(const struct state *s, const struct volume *v, u
 const struct volume *vm_exclusive(const struct state *s, const struct vm *vm);
 /* Rejects a volume job that could mount the volume twice, or unmount it while a VM uses it. */
 int check_exclusive_job(struct apply *a, const struct volume *v);
-/* An unmount on that node has no confirmed result. Only another unmount releases the claim, so the node may
- * repeat it without an inventory of this term (for example, while its libvirt does not answer). */
+/* Whether the node may repeat an unmount whose result is unconfirmed. Only another unmount releases the
+ * claim, so the node need not have reported its VMs in this term (its libvirt may not be answering). */
 bool exclusive_may_retry_stop(const struct state *s, const struct volume *v, uint32_t node);
 /* Updates the volume's claims when one of its jobs begins. */
 void exclusive_job_begins(struct volume *v, enum job_kind kind, uint32_t node);

@@ -25,7 +25,8 @@ struct verdict_reasons {
     unsigned n;
 };
 
-/* All arguments are borrowed for the call. An empty hint or `waits` means none. */
+/* The callbacks borrow their arguments for the duration of the call. `hint` and `waits` are empty if there
+ * is nothing to report. */
 struct explain_listener {
     void (*blocker)(void *ctx, const char *reason, const char *hint);
     /* When explaining a VM: called once for each node. */

@@ -4,13 +4,18 @@
 
 #include "core/placement/rating.h"
 
-#define RANKS_WITH_SPARE 8 /* failover capacity is slow to compute, so only this many nodes get it */
+/* Failover capacity is slow to compute, so spare_nodes is computed for at most this many nodes. */
+#define RANKS_WITH_SPARE 8
 
 struct node_rank {
     uint32_t node;
-    unsigned rank; /* 1 is best; 0: the VM is on the node, or the node cannot take it */
+    /* Position in the order of preference, where 1 is best. The rank is 0 if the VM is already on the
+     * node, or if the node cannot take the VM. */
+    unsigned rank;
     struct rating rating;
-    int spare_nodes; /* node failures tolerated with the VM on this node; -1: not computed */
+    /* How many node failures the cluster would tolerate with the VM on this node, or -1 if that was not
+     * computed. */
+    int spare_nodes;
     char remark[TEXT_SIZE];
 };
 
@@ -21,7 +26,7 @@ unsigned outlook_rank_nodes(const struct state *s, const struct world *w, const 
 
 struct vm_failover {
     const struct vm *vm;
-    uint32_t to;      /* the node that restarts the VM; 0: the VM stays down */
+    uint32_t to;      /* the node that restarts the VM, or 0 if the VM stays down */
     uint32_t down_ms; /* from the failure until QEMU runs, excluding the guest's boot */
     bool measured;    /* the VM's start time was measured, not guessed */
     char why[TEXT_SIZE];

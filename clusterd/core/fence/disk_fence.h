@@ -36,8 +36,8 @@ bool fence_level_is_done(const struct state *s, uint32_t node, uint32_t level);
 /* Whether any device has blocked the node's disk access since the node booted. */
 bool node_is_disk_fenced(const struct state *s, uint32_t node);
 
-/* Whether fencing has blocked the node's writes to the whole volume. With `could`, whether the devices
- * that use reservation keys would be able to do so. */
+/* Whether fencing has blocked the node's writes to the whole volume. If `could` is set, returns instead
+ * whether the fence devices that use reservation keys would be able to block them. */
 bool volume_is_disk_fenced(const struct state *s, const struct volume *v, uint32_t node, bool could);
 /* Whether fencing has blocked the node's writes to all files of the VM, as D7 requires. */
 bool vm_is_disk_fenced(const struct state *s, const struct vm *vm, uint32_t node);

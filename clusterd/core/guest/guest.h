@@ -29,11 +29,13 @@ void members_spread(struct decide *d);
 uint32_t member_downtime_ms(const struct rule *r);
 /* Returns why any live migration would make the VM miss a heartbeat (a static string), or NULL. */
 const char *member_live_obstacle(const struct state *s, const struct vm *vm);
-/* Returns true if a paused arrival would exceed the VM's heartbeat; `why` then says what would help. */
+/* Returns true if the VM would miss a heartbeat because it arrives paused after a migration. `why` then
+ * receives the remedy. */
 bool member_pauses_too_long(const struct state *s, const struct vm *vm, char why[TEXT_SIZE]);
 /* Whether the VM is a running member, which would miss heartbeats if it were saved. */
 bool member_must_run(const struct vm *vm);
-/* These reject a command that would pause a member for too long. `what` is a participle, such as "saved". */
+/* These reject a command that would pause a member for too long. `what` names the action in the error
+ * message, such as "saved". */
 int member_check_live(struct apply *a, const struct vm *vm);
 int member_check_pause(struct apply *a, const struct vm *vm, const char *what);
 

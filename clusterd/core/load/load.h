@@ -14,7 +14,8 @@
 #define LOAD_DAY_STEPS 48
 #define LOAD_STEP_MS   1800000
 #define LOAD_VMS_MAX   1024 /* most VMs in one sample */
-#define LONG_WINDOWS   12   /* span of the long average in balance_window_ms; an hour by default */
+/* The long-term average spans this many times balance_window_ms, which is an hour by default. */
+#define LONG_WINDOWS 12
 
 /* X(figure, JSON key, sample units per JSON unit). Sample messages list the figures in this order. */
 #define LOAD_LIST(X)                                                                                         \
@@ -39,33 +40,39 @@ struct load {
 
 /* A ring buffer of half-hourly means for the last 24 hours. */
 struct load_day {
-    uint64_t step; /* time of the newest sample / LOAD_STEP_MS */
+    /* The half hour that contains the newest sample: the sample's time divided by LOAD_STEP_MS. */
+    uint64_t step;
     uint16_t samples[LOAD_DAY_STEPS];
     struct load mean[LOAD_DAY_STEPS];
 };
 
 struct load_series {
-    uint64_t key;   /* for a VM: load_key() */
+    uint64_t key;   /* identifies a VM's series; see load_key() */
     uint64_t at_ms; /* time of the last sample */
     uint32_t samples;
-    struct load last, window, long_term; /* the last two are moving averages */
-    struct load_day *day;                /* owned; NULL if the allocation failed */
+    /* The latest sample, its moving average over balance_window_ms, and its long-term moving average. */
+    struct load last, window, long_term;
+    struct load_day *day; /* owned; NULL if the allocation failed */
 };
 
 enum shortage { SHORT_OF_CPU, SHORT_OF_MEMORY, SHORTAGES };
 
 struct node_load {
-    struct load_series series; /* LOAD_CPU and LOAD_STALL are the host's; the others are sums of its VMs */
-    float other_cpu;           /* CPU use outside of VMs, averaged over the window */
+    /* LOAD_CPU and LOAD_STALL are measured for the whole host. The other figures are sums over the node's
+     * VMs. */
+    struct load_series series;
+    float other_cpu; /* CPU use outside of VMs, averaged over the window */
     uint32_t available_mib;
-    uint64_t since_ms;                  /* start of the current unbroken series of samples */
-    uint64_t vms;                       /* the keys of the VMs in its last sample, combined by XOR */
-    bool steady;                        /* the previous sample had the same VMs */
-    uint64_t short_since_ms[SHORTAGES]; /* when each shortage began; 0: not in the last sample */
+    uint64_t since_ms; /* start of the current unbroken series of samples */
+    uint64_t vms;      /* the keys of the VMs in its last sample, combined by XOR */
+    bool steady;       /* the previous sample had the same VMs */
+    /* When each kind of shortage began, or 0 if the last sample did not show that shortage. */
+    uint64_t short_since_ms[SHORTAGES];
 };
 
 struct loads {
-    uint64_t now_ms; /* monotonic, above 0; the caller keeps now_ms and wall_ms current */
+    /* The current monotonic time, which must be above 0. The caller keeps now_ms and wall_ms up to date. */
+    uint64_t now_ms;
     int64_t wall_ms;
     struct node_load node[NODES_MAX + 1];
     struct load_series *vm; /* owned hash table */

@@ -23,8 +23,12 @@ struct advice {
     enum advice_kind kind;
     const struct vm *vm; /* borrowed */
     uint32_t node, to;
-    uint32_t before, expected; /* waiting vCPUs on both nodes of a migration, in thousandths */
-    char why[TEXT_SIZE];       /* for ADVICE_NONE: why waiting VMs get no help, or "" if none wait */
+    /* The number of vCPUs that wait for a CPU on the source and target nodes, in thousandths. `before` is
+     * the value without the migration, and `expected` is the prediction for after it. */
+    uint32_t before, expected;
+    /* The reason for the advice. For ADVICE_NONE, it explains why no VM is migrated despite a shortage,
+     * and is empty if there is no shortage. */
+    char why[TEXT_SIZE];
 };
 
 /* ---- optimize.c: shared helpers ---- */

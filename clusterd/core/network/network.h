@@ -39,8 +39,8 @@ void networks_remove_node(struct state *s, uint32_t node);
  * number. `more` holds decisions that are not applied yet, and may be NULL. */
 unsigned network_candidates(const struct state *s, const struct decisions *more, uint32_t from, uint32_t to,
                             const struct network *way[NETWORKS_KEPT]);
-/* Chooses the network of a JOB_MIGRATE event whose source and target are set, and adds the reason to
- * job->why. */
+/* Chooses the network for a JOB_MIGRATE event, and adds the reason to job->why. The event's source and
+ * target must already be set. */
 void network_choose(struct decide *d, struct event *job);
 /* Reassigns the running migrations after a network has appeared or failed (REQ-L12). */
 void networks_reassign_migrations(struct state *s);

@@ -10,21 +10,22 @@ struct object_type;
 
 /* The type of an argument. It determines the argument's form in a request, and its shell completion. */
 enum arg_type {
-    ARG_FLAG,       /* true or false; an option without a value */
-    ARG_WORD,       /* one of `choices` */
-    ARG_NUMBER,     /* an integer up to 2^53, as a JSON number or a string */
-    ARG_DURATION,   /* "1h30m"; milliseconds in the request */
-    ARG_RATE,       /* "100M" (common/rate.h); bytes per second in the request, 0: no limit */
+    ARG_FLAG,     /* true or false; an option without a value */
+    ARG_WORD,     /* one of `choices` */
+    ARG_NUMBER,   /* an integer up to 2^53, sent as a JSON number or a string */
+    ARG_DURATION, /* such as "1h30m"; sent as milliseconds */
+    /* A rate such as "100M" (common/rate.h). It is sent as bytes per second, where 0 means no limit. */
+    ARG_RATE,
     ARG_RATE_HOURS, /* a rate that may depend on the time of day (common/rate_hours.h) */
-    ARG_SIZE,       /* "500G"; bytes in the request, 0: no limit */
+    ARG_SIZE,       /* A size such as "500G". It is sent as bytes, where 0 means no limit. */
     ARG_FUTURE,     /* like ARG_TIME, but "22:00" and "2h" refer to the future */
-    ARG_TIME,       /* "2026-01-31 14:00"; ms since 1970 in the request */
+    ARG_TIME,       /* such as "2026-01-31 14:00"; sent as milliseconds since 1970 */
     ARG_TEXT,       /* up to EVENT_VALUE_MAX bytes, without control characters */
     ARG_TEXTS,      /* a list of ARG_TEXT, in the order given */
     ARG_PATH,       /* an ARG_TEXT that is a path */
     ARG_FILE,       /* a file; the request holds its content, up to EVENT_TEXT_MAX bytes */
     ARG_NAME,       /* the name of a new object */
-    ARG_VM,         /* this and the next five: the name of an existing object */
+    ARG_VM,         /* ARG_VM to ARG_NETWORK each take the name of an existing object. */
     ARG_VOLUME,
     ARG_FENCE,
     ARG_ALERT,
@@ -47,18 +48,23 @@ enum arg_needed { ON_LINE = 1, IN_REQUEST = 2, ALWAYS = ON_LINE | IN_REQUEST };
 
 /* An argument of the command line (`word` or `option`), of the request (`key`), or of both. */
 struct command_arg {
-    const char *word;   /* positional argument, as the usage shows it; "": shown by the previous one */
+    /* The name of a positional argument in the usage text. It is "" if the previous argument's name
+     * already covers this argument. */
+    const char *word;
     const char *option; /* "node" for --node */
     const char *value;  /* placeholder for the option's value, such as "NODE"; NULL for a flag */
-    const char *key;    /* the key in the request; NULL: only the client uses the argument */
+    const char *key;    /* The argument's key in the request, or NULL if only the client uses the argument. */
     enum arg_type type;
-    const char *choices; /* "a|b" */
+    const char *choices; /* the allowed words, in the form "a|b" */
     const char *dflt;    /* the value that the client sends if the option is omitted */
     const char *help;    /* the option's help text */
-    bool many;           /* the last positional may repeat; a repeated option is joined by commas */
-    bool among;          /* the option's value is also inserted, in order, among the positionals */
-    unsigned needed;     /* enum arg_needed */
-    bool secret;         /* only root may send this argument */
+    /* If true, the argument takes several values. The last positional argument may then be repeated. The
+     * values of a repeated option are joined with commas. */
+    bool many;
+    /* If true, the option's value is also added to the positional arguments, in command-line order. */
+    bool among;
+    unsigned needed; /* enum arg_needed */
+    bool secret;     /* only root may send this argument */
     /* If set, this entry of a command stands for all arguments in the type's field table (field.h). */
     const struct object_type *fields;
 };

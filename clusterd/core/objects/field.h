@@ -27,7 +27,9 @@ enum field_storage { STORED_NOT, STORED_BOOL, STORED_32, STORED_64, STORED_TEXT 
 /* The places where generic code handles a field. Elsewhere the field is absent, or handled by the type's
  * own code. */
 enum field_use {
-    IN_EVENT = 1, /* copied from the request to the event, then to the object, under arg.key */
+    /* The field is copied from the request to the event, and from the event to the object. Its key is
+     * arg.key. */
+    IN_EVENT = 1,
     IN_JSON = 2,
     IN_CONFIG = 4,
     SETTING = IN_EVENT | IN_JSON | IN_CONFIG
@@ -37,15 +39,20 @@ struct field {
     /* These three come from MEMBER(). */
     enum field_storage storage;
     uint32_t offset, size;
-    unsigned level; /* the feature level that added the field (A13); 0: as old as its type */
-    unsigned range; /* exclusive upper bound of a stored enum, count or node ID; 0: none */
-    void (*codec)(struct codec *c, void *object); /* instead of MEMBER(), for lists and nested structures */
+    /* The feature level that added the field (A13), or 0 if the object type has always had it. */
+    unsigned level;
+    /* For a stored enum, count or node ID, the value must be less than this. 0 means no limit. */
+    unsigned range;
+    /* Encodes and decodes a list or nested structure. Such a field sets this instead of using MEMBER(). */
+    void (*codec)(struct codec *c, void *object);
 
-    unsigned use;           /* enum field_use */
-    const char *name;       /* in JSON and XML; NULL: arg.key */
-    const char *element;    /* for a list: the XML element of each item in a configuration */
-    const char *command;    /* the command that takes this field; NULL: the type's command */
-    uint64_t min, max;      /* allowed range of a number or a text's length; 0, 0: no limit */
+    unsigned use;        /* enum field_use */
+    const char *name;    /* The field's name in JSON and XML. If this is NULL, arg.key is used. */
+    const char *element; /* for a list: the XML element of each item in a configuration */
+    /* The command that takes this field as an argument. If this is NULL, it is the object type's command. */
+    const char *command;
+    /* The allowed range of a number, or of a text's length. There is no limit if both are 0. */
+    uint64_t min, max;
     struct command_arg arg; /* arg.type also selects the JSON representation */
 };
 

@@ -7,10 +7,12 @@
 enum cancel_effect {
     CANCEL_INTERRUPTS, /* the agent is terminated and undoes its work */
     /* In the other cases, the job runs until it finishes or times out: */
-    CANCEL_AWAITS_STEP,     /* the step cannot be undone halfway */
-    CANCEL_AWAITS_SHUTDOWN, /* the guest is shutting down; the cluster must know that it requested this */
+    CANCEL_AWAITS_STEP, /* the step cannot be undone halfway */
+    /* The guest is shutting down. The job must finish, so that the cluster knows that it requested the
+     * shutdown. */
+    CANCEL_AWAITS_SHUTDOWN,
     CANCEL_AWAITS_MEMORY,   /* the job may hold the only copy of the VM's memory (S7) */
-    CANCEL_AWAITS_POST_COPY /* the VM already runs on the target (C5); only the shell detects this */
+    CANCEL_AWAITS_POST_COPY /* The VM already runs on the target (C5). Only the shell can detect this case. */
 };
 
 enum cancel_effect cancel_effect_on(const struct state *s, const struct job *j);

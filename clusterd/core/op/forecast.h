@@ -16,14 +16,16 @@ enum exit_method { WAY_STAY, WAY_LIVE, WAY_QUICK, WAY_STOP, WAYS };
 
 /* One VM that must leave the node. Arrays of these are in the order in which the VMs leave. */
 struct leaving_vm {
-    uint64_t kib;            /* memory that a live migration has to send */
-    uint32_t dirty_kib_s;    /* dirty page rate; dirtied memory is sent again */
-    uint32_t takes_ms[WAYS]; /* duration by method; for WAY_LIVE, without the transfer time */
+    uint64_t kib;         /* memory that a live migration has to send */
+    uint32_t dirty_kib_s; /* dirty page rate; dirtied memory is sent again */
+    /* How long each method takes. The value for WAY_LIVE excludes the time to transfer the memory. */
+    uint32_t takes_ms[WAYS];
     uint32_t still_ms[WAYS]; /* downtime by method */
     uint32_t may;            /* WAY_BIT() of each allowed method */
     enum exit_method way;    /* the chosen method */
-    uint32_t gone_ms;        /* time since the move began; 0: it has not begun */
-    uint32_t end_ms;         /* output: time until the VM has left; FORECAST_NEVER if it stays */
+    uint32_t gone_ms;        /* time since the move began, or 0 if it has not begun */
+    /* Set by the forecast to the time until the VM has left, or to FORECAST_NEVER if the VM stays. */
+    uint32_t end_ms;
 };
 
 /* The node's capacity for outgoing migrations. */

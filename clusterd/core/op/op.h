@@ -26,8 +26,8 @@ struct op_driver {
     int (*begin)(struct apply *a);
     /* Additional checks for this kind, if several kinds share a command. */
     int (*check)(struct apply *a, const struct vm *vm);
-    /* Begins the operation on the cluster's own decision (EV_OP_BEGIN). NULL: the generic code for VMs
-     * does that. */
+    /* Begins an operation that the cluster has decided on (EV_OP_BEGIN). If this is NULL, the generic code
+     * for VM operations is used. */
     int (*decided)(struct apply *a);
     /* Called when a scheduled operation has become OPS_RUNNING. `missed` is why it should not run, or
      * NULL. */
@@ -35,8 +35,8 @@ struct op_driver {
     /* Called when an operator cancels the operation. Unless this finishes it, the generic cancellation
      * follows. */
     int (*cancel)(struct apply *a, struct op *o);
-    /* Called if the operation did not reach its goal; `cancelled` means by an operator. Adjusts the VM's
-     * desired state to the actual one, so that the cluster does not retry automatically. */
+    /* Called if the operation did not reach its goal. `cancelled` is true if an operator cancelled it.
+     * Sets the VM's desired state to the actual one, so that the cluster does not retry automatically. */
     void (*undone)(struct vm *vm, bool cancelled);
     /* Called after the operation has finished, with any outcome. */
     void (*ended)(struct apply *a, const struct op *o);
@@ -80,7 +80,8 @@ void vm_set_wanted_running(struct vm *vm);
 /* start.c: begins a start operation, preferably on node `to` (0: any node). */
 int vm_start(struct apply *a, struct vm *vm, uint32_t to);
 
-/* save.c: records an operator's pause that a job has found during a live migration to another site. */
+/* save.c: records that an operator has paused the VM, if a job finds it paused during a live migration to
+ * another site. */
 void save_note_suspended(const struct apply *a, struct vm *vm, enum obs_state seen);
 
 /* ---- arrive.c: migration from an external host (H1) ---- */
@@ -133,7 +134,7 @@ void decide_bring_up(struct decide *d, const struct vm *vm, const struct op *o);
 int order_check(struct apply *a, const char *vm, const char *list);
 /* Counts a cold start of the VM against the start limits of its volumes. */
 void order_count_start(struct apply *a, const struct vm *vm);
-/* Removes a start that left no QEMU from that count, so that it delays no other VM (L1). */
+/* Reverses order_count_start() for a start that left no QEMU running, so that it delays no other VM (L1). */
 void order_uncount_start(struct apply *a, const struct vm *vm, const struct job *j);
 /* These apply the timers DL_ORDER and DL_BOOT. */
 int deadline_order(struct apply *a);
@@ -143,7 +144,8 @@ int deadline_boot(struct apply *a);
 const struct vm *order_waits_for(const struct state *s, const struct decide *d, const struct vm *vm);
 /* Returns how long the volume allows no further start, or 0 if it allows one now. */
 uint32_t order_volume_wait_ms(const struct state *s, const struct volume *v);
-#define BOOT_MS 20000 /* window for start limits: how long a booting guest loads its disks */
+/* The time window for start limits. A booting guest is assumed to keep its disks busy for this long. */
+#define BOOT_MS 20000
 /* Returns how many VMs may start from the volume within BOOT_MS, or 0 if there is no limit. */
 uint32_t order_start_limit(const struct state *s, const struct volume *v);
 /* Returns the new value of v->slow after a write with this latency. */
@@ -250,8 +252,8 @@ void drain_start(struct apply *a, struct node *n, const struct op *o, bool until
 
 /* ---- drain_vm.c: how one VM leaves a draining node ---- */
 
-/* Returns how the VM moves according to its own settings, assuming that it can be saved. OP_NONE: it
- * cannot move while it runs. */
+/* Returns how the VM moves according to its own settings, assuming that it can be saved. Returns OP_NONE
+ * if it cannot move while it runs. */
 enum op_kind vm_preferred_move_kind(const struct decide *d, const struct vm *vm);
 /* Like vm_preferred_move_kind(), but also considers the drain's mode. Ignores whether any node can take the
  * VM. */
@@ -265,8 +267,8 @@ enum op_kind drain_kind(const struct decide *d, const struct vm *vm, const struc
 /* Returns the targets on which this drain has failed for the VM, or the empty set if no other target
  * remains. */
 node_set drain_failed_targets(const struct decide *d, const struct vm *vm, const struct op *drain);
-/* Whether the VM is down for reasons unrelated to this drain, and starts nowhere. The drain then only
- * reassigns it, like a stopped VM (L2). A VM that the drain itself stopped must run again first (L1). */
+/* Whether the VM is down for reasons unrelated to this drain, and cannot start on any node. The drain then
+ * only reassigns it, like a stopped VM (L2). A VM that the drain itself stopped must run again first (L1). */
 bool drain_vm_starts_nowhere(const struct decide *d, const struct vm *vm, const struct op *drain);
 /* Whether the drain may shut the VM down, to restart it elsewhere or because the host is going down. */
 bool drain_may_shut_down(const struct decide *d, const struct vm *vm, const struct op *drain);
@@ -348,8 +350,8 @@ void failback_vm(struct decide *d, const struct vm *vm, const struct op *resume)
 
 /* Whether the node has a power fence device or a Wake-on-LAN address. */
 bool sleep_can_wake(const struct state *s, const struct node *n);
-/* Whether the running nodes, plus `with` and minus `without`, keep quorum after spare_nodes failures (at
- * least one). */
+/* Whether the running nodes would keep quorum after spare_nodes failures (at least one). The nodes in
+ * `with` count as running, and those in `without` do not. */
 bool sleep_keeps_quorum(const struct state *s, node_set with, node_set without);
 /* These handle the start and the completion of a drain with EVF_SLEEP. */
 int sleep_begin(struct apply *a);
@@ -373,7 +375,7 @@ int sleep_set_wake(struct apply *a, struct node *n, const char *value);
 /* Whether the VM's current or pending definition has a file on the volume. */
 bool vm_uses_volume(const struct vm *vm, const struct volume *v);
 /* Turns the rejection of a VM's storage migration in a volume drain into a recorded error, so that the
- * drain does not retry forever (L2). Returns 0, or the rejection's code if it stands. */
+ * drain does not retry forever (L2). Returns 0 if it did, and otherwise the rejection's code. */
 int volume_drain_refused(struct apply *a);
 /* Called when a VM's part of a volume drain finishes. If the VM still has files on the volume, the drain
  * leaves them there. */

@@ -22,15 +22,18 @@ struct pace {
     uint32_t dirty_kib_s; /* dirty page rate of the migrated VMs */
     uint32_t save_kib_s, restore_kib_s;
     uint32_t peak_kib_s; /* peak bandwidth of the link */
-    uint32_t unseen;     /* consecutive migrations that showed no peak, because of compression */
-    uint32_t fence_ms;   /* time from this node's loss until it was fenced; level 7 */
+    /* The number of consecutive migrations that could not measure the peak bandwidth, because they were
+     * compressed. */
+    uint32_t unseen;
+    /* Time from this node's loss until it was fenced. Recorded from feature level 7 on. */
+    uint32_t fence_ms;
 };
 
 /* Statistics of a VM's own migrations and starts. 0 means not measured. */
 struct vm_pace {
     uint32_t kib, dirty_kib_s;
     uint32_t still_ms; /* downtime of a live migration */
-    uint32_t start_ms; /* duration of a cold start, until QEMU runs; level 7 */
+    uint32_t start_ms; /* Duration of a cold start, until QEMU runs. Recorded from feature level 7 on. */
 };
 
 /* Defaults for figures that have not been measured. */

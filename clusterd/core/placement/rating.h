@@ -12,9 +12,12 @@
 #define OVERLOAD_PERCENT 95
 
 struct rating {
-    bool overloaded;      /* the node is short of memory, or the VM would push it above OVERLOAD_PERCENT */
-    uint32_t start_turns; /* how many groups of starts_per_node would start before the VM */
-    uint32_t load_class;  /* 0 below 50 %, then one more for each 10 %: small differences do not count */
+    bool overloaded; /* the node is short of memory, or the VM would push it above OVERLOAD_PERCENT */
+    /* How many batches of VMs would start on the node before this VM. A batch has starts_per_node VMs. */
+    uint32_t start_turns;
+    /* The CPU load in coarse steps, so that small differences do not count. The class is 0 below 50 %, and
+     * rises by one for each further 10 %. */
+    uint32_t load_class;
     uint64_t free_mib;
     /* For display only. */
     uint32_t cpu_percent; /* the expected load with the VM */

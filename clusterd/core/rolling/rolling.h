@@ -72,7 +72,8 @@ void rolling_waits(const struct state *s, const struct world *w, char why[TEXT_S
 bool rolling_host_is_needed(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
 /* Some node is offline, unhealthy or not ready. */
 bool rolling_node_not_ready(const struct decide *d, char why[TEXT_SIZE]);
-/* The cluster is not healthy enough to take a host out of service. may_sleep ignores sleeping nodes. */
+/* The cluster is not healthy enough to take a host out of service. If may_sleep is set, sleeping nodes are
+ * ignored. */
 bool rolling_cluster_is_unfit(const struct decide *d, bool may_sleep, char why[TEXT_SIZE]);
 /* The node is offline, unhealthy or not ready, or lacks a volume. */
 bool rolling_host_is_unfit(const struct decide *d, const struct node *n, char why[TEXT_SIZE]);
@@ -87,7 +88,8 @@ uint32_t rolling_host_ms(const struct state *s, uint32_t node, bool *guess);
 struct rolling_move {
     struct vm *vm;
     enum op_kind kind; /* OP_NONE: the VM cannot leave */
-    uint32_t to;       /* 0 with OP_STOP: the VM stays off until its host is back */
+    /* The target node. If this is 0 and `kind` is OP_STOP, the VM stays off until its host is back. */
+    uint32_t to;
     uint32_t end_ms, still_ms;
     bool soon;    /* the obstacle may be temporary */
     bool no_room; /* the obstacle is a lack of capacity */

@@ -65,8 +65,8 @@ struct vm_replica *require_replica(struct apply *a, struct vm **vm);
 /* Marks all replicated VMs as possibly failed over. Called when the coordinator has just booted, and must
  * assume that all hosts were off (H2). */
 void replicas_mark_unconfirmed(struct apply *a);
-/* Clears that mark if node n has been running since before it was set, which shows that not all hosts were
- * off. */
+/* Clears the mark of replicas_mark_unconfirmed() if node n has been running since before the mark was set.
+ * That shows that not all hosts were off. */
 void replicas_clear_unconfirmed(struct apply *a, const struct node *n);
 /* Rejects `vm start` for a VM that may be running at its replica site, unless --force was given (H2). */
 int replica_check_start(struct apply *a, struct vm *vm);

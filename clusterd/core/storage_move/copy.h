@@ -9,7 +9,7 @@
 #include "core/state.h"
 
 #define COPY_TAG_SIZE 64
-#define TARGETS_LEVEL 7 /* disks can move to Ceph and to named targets */
+#define TARGETS_LEVEL 7 /* the first feature level at which disks can move to Ceph and to named targets */
 
 /*
  * Formats the tag that makes a copy's name unique: the term and index of the command (D3). The term is
@@ -51,8 +51,8 @@ bool copy_is_deletable(const struct state *s, const char *path);
 /* Whether the VM's block devices are known to be the right ones on that node, because the VM is running or
  * the node has identified them (D1). */
 bool copy_devices_identified(const struct state *s, const struct vm *vm, uint32_t node);
-/* Whether the VM's files need a job now without an operation: to settle them, delete them, or copy
- * postponed ones. */
+/* Whether the VM's files need a job although no operation is running. The job finds out which files are in
+ * use, deletes old files, or copies postponed ones. */
 bool copy_cleanup_is_due(const struct state *s, const struct vm *vm);
 /* Whether any source or target of the copy is on the volume. */
 bool copy_involves_volume(const struct vm_copy *c, const struct volume *v);

@@ -9,10 +9,10 @@
 
 #include "core/apply/apply.h"
 
-/* The reason in the VM's definition; "": there is none. */
+/* Returns the reason that was found in the VM's definition, or "" if there is none. */
 const char *vm_defined_blocker(const struct vm *vm);
 void vm_set_defined_blocker(struct vm *vm, const char *text);
-/* text: NULL or "" if there is none. */
+/* Records the reason that was found in the running VM. `text` is NULL or "" if there is none. */
 void vm_set_running_blocker(struct vm *vm, const char *text);
 
 int apply_vm_blocker(struct apply *a);

@@ -70,8 +70,8 @@ bool last_copy_describe(const struct state *s, const struct vm *vm, char why[TEX
                         char hint[TEXT_SIZE]);
 /* Rejects an operator's command that would stop a VM which holds the last copy of an image. */
 int last_copy_check(struct apply *a, const struct vm *vm);
-/* Fails an operation that would stop such a VM, and prevents a new one. Returns true if the caller must
- * decide nothing more for the VM. */
+/* Fails an operation that would stop a VM which holds the last copy of an image, and prevents a new such
+ * operation. Returns true if the caller must decide nothing more for the VM. */
 bool decide_last_copy(struct decide *d, const struct vm *vm, const struct op *o);
 
 #endif

@@ -10,17 +10,24 @@
 
 #include "core/apply/apply.h"
 
-#define PROCESSORS_MAX 256 /* beyond this many lists, only the target's QEMU checks a VM's features */
+/* The most feature lists that are stored. If a VM's list does not fit, only the target's QEMU checks its
+ * features. */
+#define PROCESSORS_MAX 256
 #define CPU_FLAGS_SIZE 1024
-/* From this level on, a host-passthrough VM is reported again after each move, lists can have numbers, and
- * cpu=cluster ignores nodes that run no VMs. */
+/* This feature level changes three things. A host-passthrough VM's features are reported again after each
+ * move. Feature lists can contain words of the form NAME=N. cpu=cluster ignores nodes that run no VMs. */
 #define HOST_CPU_LEVEL 8
 
 struct processor {
-    uint64_t id;    /* hash of both texts */
-    char *features; /* owned; sorted words. A word "NAME=N" is satisfied by the same or a higher number. */
-    char *models;   /* owned; a node's usable CPU models as "MODEL=N …", each with its number of features */
-    node_set on;    /* derived: the nodes that have all of these features, or have not reported theirs */
+    uint64_t id; /* hash of `features` and `models` */
+    /* The CPU features as sorted words (owned). A required feature "NAME=N" is satisfied by the same or a
+     * higher number. */
+    char *features;
+    /* A node's usable CPU models as "MODEL=N …", where N is the model's number of features (owned). */
+    char *models;
+    /* The nodes that have all of these features, or have not reported their own. Computed by
+     * processors_account(). */
+    node_set on;
 };
 
 uint64_t processor_id(const char *features, const char *models);
@@ -43,7 +50,7 @@ void processor_starts(const struct state *s, struct vm *vm);
 /* Called when a claim's state is observed. A host-passthrough guest sees the CPU of each host that it runs
  * on, so it is assumed to use all of that node's features until the node has reported the exact list. */
 void processor_claim_seen(struct state *s, struct vm *vm, const struct claim *c);
-/* Does the same for the VMs that are running when the feature level rises. */
+/* Calls processor_claim_seen() for the VMs that are running when the feature level rises. */
 void processor_level_raised(struct state *s);
 
 /* Writes what cpu=cluster adds to its model: the mitigation flags that all counted nodes have, and their

@@ -5,18 +5,19 @@
 #include "core/apply/apply.h"
 #include "core/decide/decide.h"
 
-/* Counts a resume that failed or timed out. vm->conflicts counts those that met an I/O error. */
+/* Counts a resume that failed or timed out. Resumes that failed with an I/O error are counted in
+ * vm->conflicts. */
 void resume_count_failure(const struct state *s, struct vm *vm, const struct job *j);
-/* An operator has started the VM, or its storage is back: the cluster may try again. */
+/* Resets the count of failed resumes, so that the cluster tries again. Called when an operator starts the
+ * VM, or when its storage is back. */
 void resume_forget_failures(struct vm *vm);
-/*
- * The cluster has stopped trying to resume the VM. The VM stays paused and keeps its memory, because a failed
- * resume does not prove that the guest is dead. Only an operator may discard that memory.
- */
+/* Whether the cluster has stopped trying to resume the VM. The VM then stays paused and keeps its memory,
+ * because a failed resume does not prove that the guest is dead. Only an operator may discard that memory. */
 bool resume_is_abandoned(const struct vm *vm);
-/* The same. If true, it also notes the problem and the remedy. */
+/* Like resume_is_abandoned(). If it returns true, it also writes the problem and the remedy to d->note. */
 bool decide_resume_abandoned(struct decide *d, const struct vm *vm);
-/* Counts a crash if the job has stopped a guest after a KVM internal error. True: its operation has ended. */
+/* Counts a crash if the job has stopped a guest after a KVM internal error. Returns true if this has also
+ * finished the job's operation. */
 bool resume_found_crash(struct apply *a, struct vm *vm, const struct job *j);
 
 #endif

@@ -39,8 +39,8 @@ bool vm_must_leave_after_loss(const struct state *s, const struct vm *vm, uint32
 /* Whether a running node may be fenced: it has a verified device, no other node is failing, and the others
  * keep quorum (D8, N6). Otherwise `why` has the reason. */
 bool node_is_dispensable(const struct state *s, const struct node *n, char why[TEXT_SIZE]);
-/* Whether the node may be drained or, with `fence`, fenced, so that its stalled VMs restart elsewhere.
- * Otherwise `why` has the reason. */
+/* Whether the node may be drained, so that its stalled VMs restart elsewhere. If `fence` is set, checks
+ * whether it may be fenced instead. If not, `why` receives the reason. */
 bool loss_allows_evacuation(const struct state *s, const struct node *n, bool fence, char why[TEXT_SIZE]);
 void loss_deadlines(const struct state *s, const struct volume *v,
                     void (*cb)(void *ctx, const struct deadline *d), void *ctx);
@@ -59,8 +59,8 @@ void loss_describe(const struct state *s, const struct volume *v, uint32_t node,
 bool decide_loss(struct decide *d, const struct vm *vm);
 /* Stops a paused VM whose files are on a stale mount, so that it restarts. Returns whether it did. */
 bool decide_dead_mount(struct decide *d, const struct vm *vm);
-/* Stops a VM for which vm_has_stale_files() holds, so that it restarts, or notes why it stays paused. False:
- * the VM is handled as usual. */
+/* Stops a VM that has stale files (vm_has_stale_files()) so that it restarts, or notes why it stays
+ * paused. Returns false if the caller should handle the VM as usual. */
 bool decide_stale_files(struct decide *d, const struct vm *vm);
 /* Whether the reachable journal members are still a majority without the node (S2). Otherwise `why` has
  * the reason. */

@@ -20,8 +20,8 @@
 enum nonce_step {
     NONCE_ANNOUNCE,  /* the node will write the next nonce */
     NONCE_WRITTEN,   /* the node wrote nonce `index`, and read back `id` */
-    NONCE_READ,      /* the node expected at least `index`, and read `id` */
-    NONCE_UNKNOWN,   /* the read or write failed or timed out; text = why */
+    NONCE_READ,      /* the node expected a nonce of at least `index`, and read nonce `id` */
+    NONCE_UNKNOWN,   /* the read or write failed or timed out; `text` has the reason */
     NONCE_FULL,      /* there is no space for nonce `index` */
     NONCE_REMOUNTED, /* another file system is mounted at the volume's path */
     NONCE_STEPS
@@ -46,8 +46,8 @@ const struct volume *vm_volume_being_verified(const struct state *s, const struc
 bool vm_storage_is_shared(const struct state *s, const struct vm *vm, uint32_t x, uint32_t y);
 /* Whether the node sees different storage for one of the VM's volumes. */
 bool vm_storage_differs(const struct state *s, const struct vm *vm, uint32_t node);
-/* Returns a VM whose files on the volume a job on the node may be about to open, or NULL. A new mount must
- * wait for that job. */
+/* Returns a VM with a job on the node that may be about to open the VM's files on the volume, or NULL. A
+ * new mount must wait for that job. */
 const struct vm *volume_being_opened(const struct state *s, const struct volume *v, uint32_t node);
 /* Returns a volume that has failed on the node of this copy job and cannot be mounted again until the job
  * finishes, or NULL. */
